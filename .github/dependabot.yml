@@ -15,7 +15,7 @@ updates:
       - dependency-name: com.google.errorprone:error_prone_core
         versions: [">= 2.43"]
   - package-ecosystem: npm
-    directories: [/.ci/lint, /docs/site, /integration-tests/clients/*]
+    directories: [/.ci/lint, /docs/site, /examples/node, /integration-tests/clients/*]
     schedule:
       interval: monthly
   - package-ecosystem: docker

@@ -21,25 +21,12 @@ rm -f "$built"/*.jar
 version="$(sed -n 's:.*<version>\(.*\)</version>.*:\1:p' "$built/poms/millrace-bom.pom" | head -n 1)"
 date="$(sed -n 's:.*<project.build.outputTimestamp>\(.*\)</.*:\1:p' "$home/pom.xml")"
 
-# Releases 0.1 to 0.4 had only this version. Every artifact has it too, so that builds which depend on it keep working.
-FORMER_VERSION=0.1.0-SNAPSHOT
-
 put() { # ARTIFACT FILE SUFFIX
-    local each file
-    for each in "$version" "$FORMER_VERSION"; do
-        file="$out/io/millrace/$1/$each/$1-$each$3"
-        mkdir -p "${file%/*}"
-        if [ "$3" = .pom ]; then
-            sed "/<artifactId>millrace-/{n;s:<version>.*</version>:<version>$each</version>:;}" "$2" >"$file"
-        elif [ "$each" = "$version" ]; then
-            rm -f "$file"
-            cp "$2" "$file"
-        else
-            # An archive stores a hard link only once.
-            ln -f "$out/io/millrace/$1/$version/$1-$version$3" "$file"
-        fi
-        sha1sum <"$file" | cut -d' ' -f1 >"$file.sha1"
-    done
+    local file="$out/io/millrace/$1/$version/$1-$version$3"
+    mkdir -p "${file%/*}"
+    rm -f "$file"
+    cp "$2" "$file"
+    sha1sum <"$file" | cut -d' ' -f1 >"$file.sha1"
 }
 
 pack() { # FOLDER JAR
@@ -68,9 +55,9 @@ publish() { # MODULE JAR "ROOT:FOLDER..." PACKAGE...
 }
 
 publish client-sdk "$built/millrace-client-sdk.jar" \
-    "client-sdk/src/main/java:io proto/src/main/java:io/millrace/common proto/src/main/java:io/millrace/error proto/src/main/java:io/millrace/management proto/src/main/java:io/millrace/record proto/src/main/java:io/millrace/time" \
+    "client-sdk/src/main/java:io common/src/main/java:io/millrace/common common/src/main/java:io/millrace/time proto/src/main/java:io/millrace/error proto/src/main/java:io/millrace/management proto/src/main/java:io/millrace/record" \
     io.millrace.client io.millrace.client.json io.millrace.client.metrics io.millrace.client.protobuf io.millrace.error io.millrace.management
 publish test-kit "$built/millrace-test-kit.jar" test-kit/src/main/java:io io.millrace.testkit
-publish spring-boot-starter "$(echo "$home"/spring-boot-starter/target/millrace-spring-boot-starter-*.jar)" spring-boot-starter/src/main/java:io io.millrace.spring
+publish spring-boot-starter "$home/spring-boot-starter/target/millrace-spring-boot-starter-$version.jar" spring-boot-starter/src/main/java:io io.millrace.spring
 put millrace-bom "$built/poms/millrace-bom.pom" .pom
 echo "$out"

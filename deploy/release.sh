@@ -48,7 +48,7 @@ CYCLONEDX=2.9.3
 documents() { # DIR
     mkdir -p "$1"
     tar -C "$home" --dereference --exclude=docs/site --exclude=node_modules -cf - README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE NOTICE docs \
-        deploy/chart deploy/demo deploy/docker deploy/monitoring examples integration-tests/clients proto/src/main/protobuf/millrace/{v1,backup} |
+        deploy/chart deploy/demo deploy/docker deploy/monitoring examples proto/src/main/protobuf/millrace/{v1,backup} |
         tar -C "$1" -xf -
 }
 
@@ -59,7 +59,7 @@ debian_documents() { # ROOT, which has all in usr/lib/millrace
     mv "$lib"/{README.md,CHANGELOG.md,CONTRIBUTING.md,SECURITY.md,NOTICE,docs} "$doc"
     mv "$lib/LICENSE" "$doc"
     cp "$deploy/debian/copyright" "$doc"
-    for folder in deploy examples integration-tests proto; do
+    for folder in deploy examples proto; do
         ln -s "../../../lib/millrace/$folder" "$doc/$folder"
     done
 }
@@ -107,7 +107,7 @@ use_version() { # VERSION
     mkdir "$copy"
     tar -C "$home" --exclude=.git --exclude=target --exclude=node_modules -cf - . | tar -C "$copy" -xf -
     find "$copy" -name pom.xml -exec sed -i "s:<version>$own</version>:<version>$1</version>:" {} +
-    sed -i -e "s:<millrace.release>[^<]*:<millrace.release>$1:" -e "s:<millrace.commit/>:<millrace.commit>$commit</millrace.commit>:" "$copy/pom.xml"
+    sed -i "s:<millrace.commit/>:<millrace.commit>$commit</millrace.commit>:" "$copy/pom.xml"
     find "$copy/README.md" "$copy/docs" -name '*.md' -exec sed -i -e "s/$own/$1/g" -e "s/${own/-/\~}/${1/-/\~}/g" {} +
     home="$copy" deploy="$copy/deploy"
     unset MILLRACE_NO_BUILD
@@ -115,7 +115,7 @@ use_version() { # VERSION
 [ -z "$wanted" ] || use_version "${wanted#v}"
 
 # The launcher builds Millrace if sources are newer than the build.
-version="$("$home/millrace" version | sed -n 's/^millrace //p')"
+version="$("$home/millrace" version | sed -n 's/^millrace \([^ ]*\).*/\1/p')"
 [ -n "$version" ] || fail "cannot determine the version of the build"
 system="$(uname -s | tr '[:upper:]' '[:lower:]')"
 processor="$(uname -m)"

@@ -81,7 +81,6 @@
       <!-- The database of examples/java/RebuildTable.java. -->
       <groupId>org.xerial</groupId>
       <artifactId>sqlite-jdbc</artifactId>
-      <version>3.54.1.0</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -63,11 +63,6 @@ class Cluster:
     def data(self) -> Path:
         return HOME / "data" / self.name
 
-    @property
-    def lacks_transactions(self) -> bool:
-        """Transactions and share groups came in the same release as the module for mirrors."""
-        return self.number > 0 and not any((HOME / "dist" / self.name).glob("lib/millrace-mirror-*.jar"))
-
     def metric(self, name: str, label: str = "") -> list[float]:
         """Returns the values at the first broker of Millrace."""
         without_proxy = urllib.request.build_opener(urllib.request.ProxyHandler({}))

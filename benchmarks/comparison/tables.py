@@ -24,8 +24,6 @@ class Column:
             return None
         if row in MEMORY and self.cluster.system != "millrace":
             return None
-        if row.workload in ("transactions", "share-group") and self.cluster.lacks_transactions:
-            return None
         return Turn(self.cluster, row.client if self.cluster.system == "millrace" else row.rival_client, row.workload, self.flushes)
 
 

@@ -1,6 +1,6 @@
 """The functions of orders.py with 1,000 records: a group resumes where it committed, and the broker filters.
 
-PYTHONPATH=stubs python3 client.py localhost:7070
+PYTHONPATH=stubs:examples/python python3 client.py localhost:7070
 """
 
 import json

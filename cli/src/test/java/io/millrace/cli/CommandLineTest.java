@@ -114,7 +114,7 @@ class CommandLineTest {
     @Test
     void saysVersion() {
         assertThat(run("version")).isZero();
-        assertThat(fake.out()).matches("millrace \\d+\\.\\d+\\.\\d+.*\nJava \\d+.*\nRelease \\d+\\.\\d+\\.\\d+[^$]*\n");
+        assertThat(fake.out()).matches("millrace \\d+\\.\\d+\\.\\d+[^$\n]*\nJava \\d+.*\n");
         assertThat(run("--version")).isZero();
     }
 

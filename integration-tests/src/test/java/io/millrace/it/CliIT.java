@@ -344,6 +344,29 @@ class CliIT {
     }
 
     @Test
+    void filesInTheWorkingDirectoryHaveNoEffect(@TempDir Path here) throws Exception {
+        Files.writeString(here.resolve("logback-test.xml"), "<configuration debug='true'/>");
+        Path services = Files.createDirectories(here.resolve("META-INF/services"));
+        Files.writeString(services.resolve("org.slf4j.spi.SLF4JServiceProvider"), "planted.Provider");
+        Files.writeString(services.resolve("io.grpc.NameResolverProvider"), "planted.Provider");
+        String script = "cd \"$0\"; \"$1\" topic list -b 127.0.0.1:1 --timeout 0.1; \"$1\" broker --set no.such=1";
+
+        Program program = Program.start(
+                here,
+                Map.of(),
+                List.of(
+                        "sh",
+                        "-c",
+                        script,
+                        here.toString(),
+                        Installation.launcher().toString()));
+
+        assertThat(Examples.outputOf(program, 2))
+                .contains("127.0.0.1:1", "no.such")
+                .doesNotContain("planted", "logback");
+    }
+
+    @Test
     void inspectJudgesADataDirectory() throws Exception {
         Path own = directory.resolve("inspected");
         try (ForkedBroker other = ForkedBroker.in(own).start()) {

@@ -31,8 +31,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** Programs in other languages, which know nothing but the protocol's files, against a real broker. */
 @FullStage
 final class ClientsIT {
-    private static final Path NODE = Path.of("clients/node").toAbsolutePath();
-    private static final Path PYTHON = Path.of("clients/python").toAbsolutePath();
+    private static final Path NODE = Path.of("../examples/node").toAbsolutePath();
+    private static final Path PYTHON = Path.of("../examples/python").toAbsolutePath();
+    private static final Path CLIENTS = Path.of("clients").toAbsolutePath();
     private static final Path PROTOS = Path.of("../proto/src/main/protobuf").toAbsolutePath();
 
     private static final String INTERPRETER = Examples.PYTHON;
@@ -69,7 +70,8 @@ final class ClientsIT {
         Map<String, String> path = pythonPath();
         assertThat(run(PYTHON, path, INTERPRETER, "orders.py", bootstrap))
                 .contains("published 3 orders", "billed ada: tea for ada");
-        assertThat(run(PYTHON, path, INTERPRETER, "client.py", bootstrap)).contains(DONE);
+        assertThat(run(PYTHON, path, INTERPRETER, CLIENTS + "/python/client.py", bootstrap))
+                .contains(DONE);
     }
 
     /** Two workers, each on a queue of its own, while the broker that leads most is killed. */
@@ -126,7 +128,12 @@ final class ClientsIT {
     private static Path nodeFolder() throws Exception {
         Prerequisites.require(Files.isDirectory(NODE.resolve("node_modules")), "npm ci has not run in " + NODE);
         Path folder = Files.createTempDirectory(directory, "node");
-        run(folder, Map.of(), "sh", "-c", "cp " + NODE + "/*.js . && cp -r " + PROTOS + "/millrace .");
+        run(
+                folder,
+                Map.of(),
+                "sh",
+                "-c",
+                "cp " + NODE + "/*.js " + CLIENTS + "/node/*.js . && cp -r " + PROTOS + "/millrace .");
         Files.createSymbolicLink(folder.resolve("node_modules"), NODE.resolve("node_modules"));
         return folder;
     }

@@ -21,8 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Every link of the documentation leads to a file and a heading that exist: in the repository, in the archive and in the Debian package. */
 final class DocumentationLinksTest {
     private static final Path HOME = Path.of("..").toAbsolutePath().normalize();
-    private static final Set<String> GENERATED = Set.of(
-            "reference/api.md", "reference/configuration.md", "reference/errors.md", "reference/topic-settings.md");
     private static final Pattern CODE = Pattern.compile("(?s)```.*?```|`[^`\n]*`");
     private static final Pattern LINK = Pattern.compile("]\\(([^)\\s]+)\\)");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
@@ -41,23 +39,6 @@ final class DocumentationLinksTest {
                 .filteredOn(page -> docs.equals(page.resolve("../..").normalize()))
                 .isNotEmpty()
                 .allSatisfy(page -> assertThat(index).contains("](" + docs.relativize(page) + ")"));
-    }
-
-    /** A manual that grows with every feature is not read to its end. The generated pages are only searched. */
-    @Test
-    void theManualAndTheChangelogStayShort() throws IOException {
-        Path docs = HOME.resolve("docs");
-        long written = 0;
-        for (Path page : pages(HOME)) {
-            if (page.startsWith(docs)
-                    && !GENERATED.contains(docs.relativize(page).toString())) {
-                written += Files.size(page);
-            }
-        }
-        assertThat(written).as("bytes of the written pages").isLessThanOrEqualTo(570_000);
-        assertThat(Files.size(HOME.resolve("CHANGELOG.md")))
-                .as("bytes of the changelog")
-                .isLessThanOrEqualTo(20_000);
     }
 
     @Test

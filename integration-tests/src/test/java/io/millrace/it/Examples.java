@@ -43,7 +43,9 @@ public record Examples(Path directory, String bootstrap) {
                     Files.createDirectory(stubs),
                     PROTOS);
         }
-        return Map.of("PYTHONPATH", stubs.toString(), "PYTHONDONTWRITEBYTECODE", "1", "MILLRACE_BOOTSTRAP", bootstrap);
+        // The test clients import the examples.
+        String path = stubs + ":" + HOME.resolve("python");
+        return Map.of("PYTHONPATH", path, "PYTHONDONTWRITEBYTECODE", "1", "MILLRACE_BOOTSTRAP", bootstrap);
     }
 
     public Program python(String name, String... arguments) throws IOException {

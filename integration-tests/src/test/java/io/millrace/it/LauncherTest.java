@@ -119,6 +119,17 @@ class LauncherTest {
                 .toList();
     }
 
+    /** Java reads an empty entry as the working directory, whose service files and logging settings would then apply. */
+    @ParameterizedTest
+    @ValueSource(strings = {"broker", "topic", "produce", "inspect"})
+    void putsOnlyItsOwnJarsOnTheClassPath(String command) throws Exception {
+        Path lib = home.toRealPath().resolve("lib");
+        List<Path> jars = List.of(Files.createFile(lib.resolve("a.jar")), Files.createFile(lib.resolve("b.jar")));
+        Files.setLastModifiedTime(lib.resolve("broker.jsa"), Files.getLastModifiedTime(jars.get(1)));
+
+        assertThat(launch(Map.of("CLASSPATH", "."), command)).containsSequence("-cp", jars.get(0) + ":" + jars.get(1));
+    }
+
     @ParameterizedTest
     @CsvSource({"1GB,1G", "4GiB,4G", "512m,512m", "2g,2g", "1073741824,1073741824"})
     void takesTheHeapWithTheUnitsOfOtherSizes(String typed, String option) throws Exception {

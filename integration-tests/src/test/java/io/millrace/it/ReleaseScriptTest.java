@@ -15,11 +15,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** {@code deploy/release.sh} in a small project, whose Maven prints the version that it sees and then fails. */
 class ReleaseScriptTest {
     private static final String PROJECT = """
-        mkdir -p docs examples deploy/{chart,conf,demo,docker,monitoring} integration-tests/clients proto/src/main/protobuf/millrace/{v1,backup}
+        mkdir -p docs examples deploy/{chart,conf,demo,docker,monitoring} proto/src/main/protobuf/millrace/{v1,backup}
         touch {README,CHANGELOG,CONTRIBUTING,SECURITY}.md LICENSE NOTICE deploy/chart/{Chart,values}.yaml deploy/conf/millrace.yaml
         cp "$0"/{release,maven}.sh deploy
-        echo '<version>0.1.0-SNAPSHOT</version><millrace.release>0.5.0</millrace.release>' >pom.xml
-        echo 'cd "$(dirname "$0")"; mkdir -p deploy/target/lib; touch deploy/target/lib/a.jar; echo millrace 1' >millrace
+        echo '<version>0.9.0-SNAPSHOT</version>' >pom.xml
+        echo 'cd "$(dirname "$0")"; mkdir -p deploy/target/lib; touch deploy/target/lib/a.jar; echo "millrace 1 (commit a)"' >millrace
         echo 'echo "[ERROR] $(cat pom.xml)"; exit 1' >mvnw
         chmod +x millrace mvnw
         deploy/release.sh --no-try "$1"
@@ -28,8 +28,10 @@ class ReleaseScriptTest {
     /** Maven and the JDK's tools are scripts that write the files which the repository needs. */
     private static final String REPOSITORY = """
         mkdir -p deploy/maven/target/poms jdk/bin {client-sdk,test-kit,spring-boot-starter}/{target,src/main/java/io}
-        mkdir -p proto/src/main/java/io/millrace/{common,error,management,record,time}
-        touch pom.xml {client-sdk,test-kit,spring-boot-starter}/target/{classpath.txt,millrace-spring-boot-starter-1.jar} jdk/bin/javadoc
+        mkdir -p common/src/main/java/io/millrace/{common,time} proto/src/main/java/io/millrace/{error,management,record}
+        touch pom.xml {client-sdk,test-kit,spring-boot-starter}/target/classpath.txt jdk/bin/javadoc
+        echo stale >spring-boot-starter/target/millrace-spring-boot-starter-0.1.jar
+        echo classes >"spring-boot-starter/target/millrace-spring-boot-starter-$1.jar"
         for pom in "$0"/maven/src/*.pom; do
             sed "s/[$]{\\(project\\|slf4j\\).version}/$1/" "$pom" >"deploy/maven/target/poms/${pom##*/}"
         done
@@ -63,29 +65,35 @@ class ReleaseScriptTest {
     @Test
     void buildsACopyWithTheVersionAndShowsWhyMavenFailed() throws Exception {
         Prerequisites.require(Files.exists(Path.of("/proc/self")), "The release needs GNU's tools");
-        assertThat(release("v1.2.0-rc.1", 1))
-                .contains("[ERROR] <version>1.2.0-rc.1</version><millrace.release>1.2.0-rc.1<", "maven.sh");
-        assertThat(directory.resolve("project/pom.xml")).content().contains("0.1.0-SNAPSHOT");
+        assertThat(release("v1.2.0-rc.1", 1)).contains("[ERROR] <version>1.2.0-rc.1</version>", "maven.sh");
+        assertThat(directory.resolve("project/pom.xml")).content().contains("0.9.0-SNAPSHOT");
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"1.2.0", "0.1.0-SNAPSHOT"})
-    void theArtifactsOfANumberedReleaseHaveTheFormerVersionToo(String version) throws Exception {
+    @Test
+    void theArtifactsHaveOnlyTheVersionOfTheBuild() throws Exception {
         Prerequisites.require(Files.exists(Path.of("/proc/self")), "The release needs GNU's tools");
         run(REPOSITORY, "1.2.0", 0);
 
-        Path group = directory.resolve("project/repository/io/millrace");
         for (String name : List.of("bom", "client-sdk", "spring-boot-starter", "test-kit")) {
-            assertThat(group.resolve("millrace-" + name + "/" + version + "/millrace-" + name + "-" + version + ".pom"))
+            Path artifact = directory.resolve("project/repository/io/millrace/millrace-" + name);
+            String file = "1.2.0/millrace-" + name + "-1.2.0";
+            assertThat(artifact.toFile().list()).containsExactly("1.2.0");
+            assertThat(artifact.resolve(file + ".pom"))
                     .content()
-                    .containsIgnoringWhitespaces("millrace-client-sdk</artifactId><version>" + version + "<");
+                    .containsIgnoringWhitespaces("millrace-client-sdk</artifactId><version>1.2.0<");
+            if (!name.equals("bom")) {
+                assertThat(artifact.resolve(file + ".jar")).hasContent("classes");
+            }
         }
-        Path kit = group.resolve("millrace-test-kit/" + version);
-        assertThat(kit.resolve("millrace-test-kit-" + version + ".jar")).hasContent("classes");
-        assertThat(kit.resolve("millrace-test-kit-" + version + ".pom"))
-                .as("a library that happens to have the version of the release")
-                .content()
-                .containsIgnoringWhitespaces("slf4j-api</artifactId><version>1.2.0<");
+    }
+
+    @Test
+    void theChartHasTheVersionOfTheBuild() throws Exception {
+        String pom = Files.readString(Path.of("../pom.xml"));
+        String version = pom.substring(pom.indexOf("<version>") + "<version>".length(), pom.indexOf("</version>"));
+
+        assertThat(Files.readAllLines(Path.of("../deploy/chart/Chart.yaml")))
+                .contains("version: " + version, "appVersion: " + version);
     }
 
     @ParameterizedTest

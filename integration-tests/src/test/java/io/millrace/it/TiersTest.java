@@ -23,7 +23,7 @@ final class TiersTest {
             "checks sources, pages or scripts, without a broker",
             """
             ArchitectureTest ChartFilesTest DocumentationLinksTest GuaranteesPageTest LauncherTest ModulesTest
-            PackagesTest ReleaseScriptTest TiersTest WordingTest
+            PackagesTest ReleaseScriptTest TiersTest
             """,
             "checks a fixture or a unit, without a broker",
             """

@@ -7,55 +7,43 @@ import static org.awaitility.Awaitility.await;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.ProducerRecord;
 import io.millrace.client.QueueDescription;
+import io.millrace.client.QueueSettings;
 import io.millrace.testing.FullStage;
+import io.millrace.testing.Manual;
 import io.millrace.testkit.MillraceExtension;
 import io.millrace.testkit.Sandbox;
 import java.lang.reflect.Constructor;
-import java.net.URL;
 import java.net.URLClassLoader;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import javax.tools.ToolProvider;
-import org.junit.jupiter.api.Test;
+import java.util.Map;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.boot.SpringBootVersion;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
-/** The application of docs/develop/spring-boot.md, compiled and run as it stands there, with health and metrics. The build runs this with Spring Boot 3.5 and with 4. */
+/**
+ * Runs the programs of docs/develop/spring-boot.md, in this manual and in that of the last release, with health and metrics.
+ * The build runs this with Spring Boot 3.5 and with 4.
+ */
 @Timeout(400)
 @ExtendWith(MillraceExtension.class)
 @FullStage
 class SpringBootPageTest {
-    private static final Pattern PROGRAM = Pattern.compile("```java\\n(package shop;.*?)```", Pattern.DOTALL);
+    private static final String PAGE = "docs/develop/spring-boot.md";
 
-    @Test
-    void runsAsTheDocumentationHasIt(Sandbox millrace, @TempDir Path directory) throws Exception {
-        Matcher program = PROGRAM.matcher(Files.readString(Path.of("../docs/develop/spring-boot.md")));
-        assertThat(program.find()).isTrue();
-        Path source = directory.resolve("Shop.java");
-        Files.writeString(source, program.group(1));
-        String classPath = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
-        int failed = ToolProvider.getSystemJavaCompiler()
-                .run(
-                        null,
-                        null,
-                        null,
-                        "-proc:none",
-                        "-parameters",
-                        "-cp",
-                        classPath,
-                        "-d",
-                        directory + "",
-                        source + "");
-        assertThat(failed).isZero();
+    @ParameterizedTest
+    @EnumSource
+    void runsAsTheDocumentationHasIt(Manual manual, Sandbox millrace, @TempDir Path directory) throws Exception {
+        // Both manuals use the same names, and the tests share a broker.
+        String program = manual.programs(PAGE).get(0).replace("\"shop-", "\"" + millrace.name("shop") + "-");
 
-        try (URLClassLoader classes = new URLClassLoader(
-                new URL[] {directory.toUri().toURL()}, getClass().getClassLoader())) {
+        try (URLClassLoader classes = Manual.compile(directory, Map.of("Shop", program))) {
             Class<?> shop = classes.loadClass("shop.Shop");
             new ApplicationContextRunner()
                     .withClassLoader(classes)
@@ -76,7 +64,9 @@ class SpringBootPageTest {
                         await().atMost(200, SECONDS).untilAsserted(() -> {
                             assertThat(metrics.find("millrace.client.handled").timer())
                                     .isNotNull();
-                            assertThat(client.queues().describe("shop-thanks").partitions())
+                            assertThat(client.queues()
+                                            .describe(millrace.name("shop") + "-thanks")
+                                            .partitions())
                                     .extracting(QueueDescription.Partition::acked)
                                     .contains(1L);
                         });
@@ -92,6 +82,34 @@ class SpringBootPageTest {
                                 .isTrue();
                         System.out.println("the application of docs/develop/spring-boot.md works with Spring Boot "
                                 + SpringBootVersion.getVersion());
+                    });
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void handlesInATransaction(Manual manual, Sandbox millrace, @TempDir Path directory) throws Exception {
+        MillraceClient client = millrace.client();
+        String orders = millrace.topic("orders", 1);
+        String invoices = millrace.topic("invoices", 1);
+        client.queues().create(orders, orders, true, QueueSettings.DEFAULT);
+        client.newProducer().send(ProducerRecord.of(orders, new byte[1])).join();
+        String method = manual.programs(PAGE).get(1).replace("orders", orders).replace("invoices", invoices);
+        String program =
+                "import io.millrace.client.*; import io.millrace.spring.*; public class Billing {" + method + "}";
+
+        try (URLClassLoader classes = Manual.compile(directory, Map.of("Billing", program))) {
+            new ApplicationContextRunner()
+                    .withConfiguration(AutoConfigurations.of(MillraceAutoConfiguration.class))
+                    .withUserConfiguration(classes.loadClass("Billing"))
+                    .withPropertyValues("millrace.bootstrap=" + millrace.bootstrap(), "HOSTNAME=" + orders)
+                    .run(application -> {
+                        assertThat(application).hasNotFailed();
+                        await().atMost(200, SECONDS)
+                                .untilAsserted(() -> assertThat(
+                                                client.queues().describe(orders).partitions())
+                                        .extracting(QueueDescription.Partition::acked)
+                                        .containsExactly(1L));
                     });
         }
     }

@@ -4,6 +4,7 @@ import static io.millrace.it.deploy.Shell.quote;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.objects.fixture.S3Server;
+import io.millrace.testing.Checkout;
 import io.millrace.testing.Deployment;
 import io.millrace.testing.FreePorts;
 import io.millrace.testing.Nightly;
@@ -69,7 +70,7 @@ final class ArchiveIT {
 
     @Test
     void hasOneVersionEverywhereAndASmallClient() {
-        shell.define("version=" + shell.run("millrace version | sed -n 's/^millrace //p'"));
+        shell.define("version=" + shell.run("millrace version | awk 'NR == 1 {print $2}'"));
         shell.run("cd " + quote(Packages.current().directory()) + "\n" + """
             sha256sum --check SHA256SUMS
             test "$(dpkg-deb --field *.deb Version | tr '~' -)" = $version
@@ -145,12 +146,13 @@ final class ArchiveIT {
 
     @Test
     void encodesAndDecodesEachSchemaFormat() {
+        shell.define("schemas=" + Shell.quote(Checkout.root().resolve("integration-tests/clients/schemas")));
         shell.run("""
                 broker one
                 millrace context set one --bootstrap 127.0.0.1:$(port one grpc) --use
                 for type in avsc proto json; do
                     millrace topic create $type --partitions 1
-                    millrace schema register $type "$RELEASE/integration-tests/clients/schemas/customer.$type"
+                    millrace schema register $type "$schemas/customer.$type"
                     echo '{"name": "ann"}' | millrace produce $type --schema $type
                     millrace consume $type --from start --decode | grep -x '{"name":"ann"}'
                 done

@@ -42,7 +42,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Throttled clients lose nothing, and get about their quota. They cannot reach it while another test saturates the
- * CPUs. The tolerance allows for the short periods; {@code benchmarks/measure.sh Quota} measures the exact rates.
+ * CPUs. The tolerance allows for the short periods.
  */
 @Nightly
 @Exclusive

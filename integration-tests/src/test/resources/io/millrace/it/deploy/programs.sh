@@ -117,14 +117,14 @@ with_python() {
     env -u XDG_CONFIG_HOME .venv/bin/pip install -q grpcio grpcio-tools
     mkdir app
     .venv/bin/python -m grpc_tools.protoc -I"$protos" --python_out=app --grpc_python_out=app "$protos"/millrace/v1/*.proto
-    cp "$RELEASE"/integration-tests/clients/python/{orders,worker}.py app
+    cp "$RELEASE"/examples/python/{orders,worker}.py app
     .venv/bin/python app/orders.py "$BOOTSTRAP"
     background program .venv/bin/python -u app/worker.py emails orders "$BOOTSTRAP"
 }
 
 with_node() {
     npm install --prefix . --silent --no-audit --no-fund @grpc/grpc-js @grpc/proto-loader
-    cp -r "$RELEASE/proto/src/main/protobuf/millrace" "$RELEASE"/integration-tests/clients/node/{orders,worker}.js .
+    cp -r "$RELEASE/proto/src/main/protobuf/millrace" "$RELEASE"/examples/node/{orders,worker}.js .
     node orders.js "$BOOTSTRAP"
     background program node worker.js emails orders "$BOOTSTRAP"
 }
