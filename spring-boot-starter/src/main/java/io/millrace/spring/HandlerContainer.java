@@ -1,18 +1,19 @@
 package io.millrace.spring;
 
 import io.millrace.client.MillraceClient;
+import io.millrace.common.Threads;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.ExitCodeGenerator;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.annotation.AnnotatedElementUtils;
@@ -31,14 +33,16 @@ import org.springframework.util.ClassUtils;
  * beans, and stops before them. The thread that starts and stops the application uses it, and those that check its
  * health.
  */
-final class HandlerContainer implements SmartLifecycle {
+final class HandlerContainer implements SmartLifecycle, ExitCodeGenerator {
     private static final Logger LOG = LoggerFactory.getLogger(HandlerContainer.class);
 
     private final ConfigurableListableBeanFactory beans;
     private final Supplier<MillraceClient> client;
     private final @Nullable JsonCodecs json;
     private final Optional<SubscriptionWatch> watch;
+    private final Runnable exit;
     private final Map<String, Running> running = new LinkedHashMap<>();
+    private @Nullable KeepAlive keepAlive;
     private boolean isRunning;
 
     /** A running handler. */
@@ -54,15 +58,18 @@ final class HandlerContainer implements SmartLifecycle {
         void close();
     }
 
+    /** @param exit closes the application and ends the JVM */
     HandlerContainer(
             ConfigurableListableBeanFactory beans,
             Supplier<MillraceClient> client,
             @Nullable JsonCodecs json,
-            Optional<SubscriptionWatch> watch) {
+            Optional<SubscriptionWatch> watch,
+            Runnable exit) {
         this.beans = beans;
         this.client = client;
         this.json = json;
         this.watch = watch;
+        this.exit = exit;
     }
 
     @Override
@@ -71,12 +78,13 @@ final class HandlerContainer implements SmartLifecycle {
         Map<String, String> namesById = new HashMap<>();
         try {
             for (String name : beans.getBeanDefinitionNames()) {
-                Class<?> type = typeOf(name);
+                // The handlers of a scoped bean are called through its proxy, which has the original name.
+                Class<?> type = ScopedProxyUtils.isScopedTarget(name) ? null : typeOf(name);
                 if (type != null) {
                     start(name, ClassUtils.getUserClass(type), namesById);
                 }
             }
-            keepAlive(List.copyOf(running.values()));
+            keepAlive = running.isEmpty() ? null : new KeepAlive(this::failures, exit);
         } catch (RuntimeException e) {
             stop();
             throw e;
@@ -85,29 +93,14 @@ final class HandlerContainer implements SmartLifecycle {
 
     /** Returns the class of a bean behind any proxy; null: it is unknown. No bean is created for this. */
     private @Nullable Class<?> typeOf(String name) {
+        String target = ScopedProxyUtils.getTargetBeanName(name);
+        if (beans.containsBeanDefinition(target)) {
+            return typeOf(target);
+        }
         Class<?> type = beans.getType(name, false);
         return type != null && Proxy.isProxyClass(type)
                 ? Objects.requireNonNullElse(AutoProxyUtils.determineTargetClass(beans, name), type)
                 : type;
-    }
-
-    /** The client's threads are daemons. This one keeps an application without a web server running, as long as a handler does. */
-    private static void keepAlive(List<Running> handlers) {
-        Thread thread = new Thread(() -> handlers.forEach(HandlerContainer::awaitEnd), "millrace-handlers");
-        thread.setDaemon(false);
-        thread.start();
-    }
-
-    private static void awaitEnd(Running handler) {
-        try {
-            while (!handler.await(Duration.ofDays(1))) {
-                LOG.trace("A handler is still running");
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } catch (RuntimeException e) {
-            LOG.debug("A handler has failed; it has logged the cause", e);
-        }
     }
 
     /** @param namesById the handlers that were started so far, by transactional ID */
@@ -115,10 +108,8 @@ final class HandlerContainer implements SmartLifecycle {
         Map<Method, MillraceHandler> found = MethodIntrospector.selectMethods(
                 type, (Method method) -> AnnotatedElementUtils.findMergedAnnotation(method, MillraceHandler.class));
         if (!found.isEmpty() && !beans.isSingleton(bean)) {
-            if (!ScopedProxyUtils.isScopedTarget(bean)) {
-                LOG.warn("The handlers of bean {} do not run, because it is not a singleton", bean);
-            }
-            return;
+            throw new IllegalArgumentException("Cannot run the handlers of bean " + bean
+                    + ", because it is not a singleton: remove its scope, or move the handlers to a singleton");
         }
         found.forEach((method, annotation) -> {
             Object target = beans.getBean(bean);
@@ -155,8 +146,22 @@ final class HandlerContainer implements SmartLifecycle {
             isRunning = false;
             ending = new LinkedHashMap<>(running);
             running.clear();
+            if (keepAlive != null) {
+                keepAlive.stop();
+            }
         }
-        ending.values().parallelStream().forEach(Running::close);
+        CompletableFuture.allOf(ending.entrySet().stream()
+                        .map(each -> CompletableFuture.runAsync(
+                                each.getValue()::close,
+                                task -> Threads.daemon("millrace-stop-" + each.getKey(), task)
+                                        .start()))
+                        .toArray(CompletableFuture<?>[]::new))
+                .join();
+    }
+
+    @Override
+    public int getExitCode() {
+        return failures().isEmpty() ? 0 : 1;
     }
 
     @Override

@@ -53,6 +53,16 @@ final class HandlerStart {
             throw new IllegalArgumentException(
                     name + ": group and settings cannot be used with a queue; queues are configured on the broker");
         }
+        boolean hasGroup =
+                !group.isEmpty() || !settings.getOrDefault("group", "").isEmpty();
+        if (wanted.withoutGroup() && (hasGroup || !queue.isEmpty())) {
+            throw new IllegalArgumentException(name + ": withoutGroup cannot be used with a group or a queue");
+        }
+        if (!wanted.withoutGroup() && !hasGroup && queue.isEmpty()) {
+            throw new IllegalArgumentException(
+                    name
+                            + " names no group, so it would handle all records again at each start: set group, or set withoutGroup = true if that is intended");
+        }
         if (!transactionalId.isEmpty()
                 && queue.isEmpty()
                 && (group.isEmpty() || !settings.isEmpty() || concurrency < 1)) {

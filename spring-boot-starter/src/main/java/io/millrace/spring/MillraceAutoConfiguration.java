@@ -10,15 +10,18 @@ import io.millrace.client.MillraceClient;
 import io.millrace.client.json.JsonCodec;
 import io.millrace.client.metrics.ClientMetrics;
 import java.lang.reflect.Type;
+import java.util.List;
 import java.util.Optional;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
@@ -39,22 +42,46 @@ public class MillraceAutoConfiguration {
 
     @Bean
     HandlerContainer millraceHandlers(
-            ConfigurableListableBeanFactory beans,
+            ConfigurableApplicationContext context,
             ObjectProvider<MillraceClient> client,
             ObjectProvider<JsonCodecs> json,
             ObjectProvider<SubscriptionWatch> watch) {
         return new HandlerContainer(
-                beans, client::getObject, json.getIfAvailable(), Optional.ofNullable(watch.getIfAvailable()));
+                context.getBeanFactory(),
+                client::getObject,
+                json.getIfAvailable(),
+                Optional.ofNullable(watch.getIfAvailable()),
+                () -> System.exit(SpringApplication.exit(context)));
     }
 
-    /** Spring Boot 4 uses Jackson 3. */
+    /** Prefers the version that Spring Boot uses for HTTP. */
+    @Bean
+    @ConditionalOnBean(Jackson.class)
+    @ConditionalOnMissingBean
+    JsonCodecs millraceJson(List<Jackson> present, Environment environment) {
+        boolean prefersJackson2 = SpringBootVersion.getVersion().startsWith("3.")
+                || "jackson2".equals(environment.getProperty("spring.http.converters.preferred-json-mapper"))
+                || "jackson2".equals(environment.getProperty("spring.http.codecs.preferred-json-mapper"));
+        return Jackson.codecs(present, prefersJackson2 ? 2 : 3);
+    }
+
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(name = "tools.jackson.databind.json.JsonMapper")
     static class Jackson3 {
         @Bean
-        @ConditionalOnMissingBean
-        JsonCodecs millraceJson(ObjectProvider<JsonMapper> mapper) {
-            JsonMapper found = mapper.getIfAvailable(JsonMapper::new);
+        Jackson millraceJackson3(
+                ObjectProvider<JsonMapper> json, ObjectProvider<tools.jackson.databind.ObjectMapper> any) {
+            return new Jackson(
+                    3,
+                    () -> Optional.<tools.jackson.databind.ObjectMapper>ofNullable(json.getIfAvailable())
+                            .or(() -> Optional.ofNullable(any.getIfUnique()))
+                            .filter(mapper ->
+                                    "JSON".equals(mapper.tokenStreamFactory().getFormatName()))
+                            .map(Jackson3::codecs),
+                    () -> codecs(new JsonMapper()));
+        }
+
+        private static JsonCodecs codecs(tools.jackson.databind.ObjectMapper found) {
             return new JsonCodecs() {
                 @Override
                 public <T> Codec<T> of(Class<T> type) {
@@ -70,15 +97,18 @@ public class MillraceAutoConfiguration {
         }
     }
 
-    /** Spring Boot 3 uses Jackson 2. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(name = "com.fasterxml.jackson.databind.ObjectMapper")
-    @ConditionalOnMissingClass("tools.jackson.databind.json.JsonMapper")
     static class Jackson2 {
         @Bean
-        @ConditionalOnMissingBean
-        JsonCodecs millraceJson(ObjectProvider<ObjectMapper> mapper) {
-            ObjectMapper found = mapper.getIfAvailable(ObjectMapper::new);
+        Jackson millraceJackson2(ObjectProvider<ObjectMapper> mapper) {
+            return new Jackson(
+                    2,
+                    () -> Optional.ofNullable(mapper.getIfAvailable()).map(Jackson2::codecs),
+                    () -> codecs(new ObjectMapper()));
+        }
+
+        private static JsonCodecs codecs(ObjectMapper found) {
             return new JsonCodecs() {
                 @Override
                 public <T> Codec<T> of(Class<T> type) {

@@ -24,7 +24,7 @@ import java.lang.annotation.Target;
  * message. Returning normally marks the record as processed; an exception causes a retry. If the method returns a future or
  * a reactive type, such as a {@code Mono}, its completion decides instead.
  *
- * <p>All attributes support placeholders, such as {@code ${billing.topic}}.
+ * <p>All text attributes support placeholders, such as {@code ${billing.topic}}.
  */
 @Documented
 @Target(ElementType.METHOD)
@@ -33,8 +33,14 @@ public @interface MillraceHandler {
     /** The topics to read. Cannot be combined with {@link #queue}. */
     String[] topics() default {};
 
-    /** The consumer group. If empty, the handler reads all partitions from the start and commits no offsets. */
+    /** The consumer group. A handler of topics requires it, unless it sets {@link #withoutGroup}. */
     String group() default "";
+
+    /**
+     * Reads all partitions from their start each time the application starts, and commits no offsets. This suits a handler
+     * that fills a cache.
+     */
+    boolean withoutGroup() default false;
 
     /** The work queue to process. Cannot be combined with {@link #topics}. */
     String queue() default "";

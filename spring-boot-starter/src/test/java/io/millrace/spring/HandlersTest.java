@@ -4,18 +4,26 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import io.millrace.client.ConsumerRecord;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
+import io.millrace.client.QueueSettings;
+import io.millrace.client.Subscription;
 import io.millrace.client.Transaction;
 import io.millrace.error.ErrorCode;
 import io.millrace.testing.FullStage;
 import io.millrace.testkit.MillraceExtension;
 import io.millrace.testkit.Sandbox;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -24,12 +32,19 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Scope;
+import org.springframework.context.annotation.ScopedProxyMode;
+import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.EnableAsync;
 import reactor.core.publisher.Mono;
@@ -107,6 +122,74 @@ class HandlersTest {
         public void bill(String order) {}
     }
 
+    @Scope(value = "prototype", proxyMode = ScopedProxyMode.INTERFACES)
+    static class BehindAScopedProxy extends Handler implements Billing {
+        @Override
+        @MillraceHandler(topics = "${in}", group = "${in}")
+        public void bill(String order) {
+            processed.incrementAndGet();
+        }
+
+        @Override
+        public void remind() {}
+    }
+
+    @Scope("prototype")
+    static class OfPrototype extends OfMono {}
+
+    static class OfNoGroup {
+        @MillraceHandler(topics = "${in}", group = "${unset:}")
+        void bill(String order) {}
+    }
+
+    static class SlowToStop extends Handler {
+        @MillraceHandler(topics = "${in}", withoutGroup = true)
+        void first(String order) {
+            block();
+        }
+
+        @MillraceHandler(topics = "${in}", withoutGroup = true)
+        void second(String order) {
+            block();
+        }
+
+        @MillraceHandler(topics = "${in}", withoutGroup = true)
+        void third(String order) {
+            block();
+        }
+
+        private final CompletableFuture<Boolean> mayReturn = new CompletableFuture<>();
+
+        private void block() {
+            processed.incrementAndGet();
+            mayReturn.join();
+        }
+    }
+
+    /** An application without a web server, whose second handler fails when its queue is deleted. */
+    @ImportAutoConfiguration(MillraceAutoConfiguration.class)
+    static class Standalone {
+        @MillraceHandler(topics = "${in}", group = "${in}")
+        void bill(String order) {}
+
+        @MillraceHandler(queue = "${in}")
+        void thank(String order) {
+            System.out.println("thanked");
+        }
+
+        public static void main(String[] arguments) {
+            new SpringApplicationBuilder(Standalone.class)
+                    .web(WebApplicationType.NONE)
+                    .registerShutdownHook(false)
+                    .listeners(event -> {
+                        if (event instanceof ContextClosedEvent) {
+                            System.out.println("closed");
+                        }
+                    })
+                    .run(arguments);
+        }
+    }
+
     static class SlowTransaction extends Handler {
         @MillraceHandler(topics = "${in}", group = "${in}", transactionalId = "${in}")
         void bill(Transaction transaction, ConsumerRecord order) throws InterruptedException {
@@ -150,7 +233,14 @@ class HandlersTest {
     }
 
     @ParameterizedTest
-    @ValueSource(classes = {OfMono.class, OfFailingFuture.class, BehindAnInterfaceProxy.class, OfItems.class})
+    @ValueSource(
+            classes = {
+                OfMono.class,
+                OfFailingFuture.class,
+                BehindAnInterfaceProxy.class,
+                BehindAScopedProxy.class,
+                OfItems.class
+            })
     void processesEveryRecordAndKeepsTheJvmAliveUntilItStops(Class<?> handler) {
         application.withUserConfiguration(handler).run(context -> {
             assertThat(context).hasNotFailed();
@@ -163,11 +253,84 @@ class HandlersTest {
     }
 
     @Test
-    void refusesAHandlerThatReturnsBeforeItsWorkWithoutAResult() {
+    void refusesHandlersThatWouldSkipOrRepeatRecords() {
+        Map.of(
+                        AsyncWithoutResult.class,
+                        "return a CompletableFuture",
+                        OfPrototype.class,
+                        "not a singleton",
+                        OfNoGroup.class,
+                        "names no group")
+                .forEach((handler, reason) -> application
+                        .withUserConfiguration(handler)
+                        .run(context -> assertThat(context.getStartupFailure()).hasStackTraceContaining(reason)));
+    }
+
+    @Test
+    void stopsAllHandlersAtTheSameTime() {
+        application.withUserConfiguration(SlowToStop.class).run(context -> {
+            await().until(() -> processed.get() == 3);
+            CompletableFuture<Void> stopped = CompletableFuture.runAsync(context.getBean(HandlerContainer.class)::stop);
+            try {
+                await().until(() -> closingThreads() == 3);
+            } finally {
+                context.getBean(SlowToStop.class).mayReturn.complete(true);
+            }
+            stopped.join();
+        });
+
+        assertThat(processed).hasValue(3);
+    }
+
+    private static long closingThreads() {
+        return Thread.getAllStackTraces().values().stream()
+                .filter(stack -> Arrays.stream(stack)
+                                .anyMatch(frame -> frame.getClassName().equals(Subscription.class.getName())
+                                        && frame.getMethodName().equals("close"))
+                        && Arrays.stream(stack)
+                                .anyMatch(frame -> frame.getMethodName().equals("join")))
+                .count();
+    }
+
+    @Test
+    @FullStage
+    void anApplicationWithoutAWebServerClosesAndExitsWith1AfterAFailure(@TempDir Path directory) throws Exception {
+        String name = millrace.name("in");
+        millrace.client().queues().create(name, name, true, QueueSettings.DEFAULT);
+        Path log = directory.resolve("application.log");
+        Process process = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-cp",
+                        System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
+                        Standalone.class.getName(),
+                        "--millrace.bootstrap=" + millrace.bootstrap(),
+                        "--in=" + name)
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
+        try {
+            await().atMost(Duration.ofMinutes(1))
+                    .until(() -> Files.readString(log).contains("thanked"));
+            millrace.client().queues().delete(name, false);
+
+            assertThat(process.waitFor()).isEqualTo(1);
+            assertThat(Files.readAllLines(log)).contains("closed");
+        } finally {
+            process.destroyForcibly();
+        }
+    }
+
+    @Test
+    void usesTheMapperBeanWhicheverOtherJacksonIsOnTheClassPath() {
         application
-                .withUserConfiguration(AsyncWithoutResult.class)
-                .run(context ->
-                        assertThat(context.getStartupFailure()).hasStackTraceContaining("return a CompletableFuture"));
+                .withBean(
+                        ObjectMapper.class,
+                        () -> new ObjectMapper().setPropertyNamingStrategy(PropertyNamingStrategies.UPPER_CAMEL_CASE))
+                .run(context -> assertThat(context.getBean(JsonCodecs.class)
+                                .of(Item.class)
+                                .decode("{\"Name\":\"tea\"}".getBytes(UTF_8)))
+                        .isEqualTo(new Item("tea")));
     }
 
     @Test

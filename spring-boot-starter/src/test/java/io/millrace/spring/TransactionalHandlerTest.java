@@ -53,7 +53,7 @@ class TransactionalHandlerTest {
             }
         }
 
-        @MillraceHandler(topics = "out${suffix}")
+        @MillraceHandler(topics = "out${suffix}", withoutGroup = true)
         void collect(String value) {
             results.add(value);
         }
