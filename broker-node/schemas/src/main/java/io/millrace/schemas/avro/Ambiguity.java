@@ -13,7 +13,7 @@ final class Ambiguity {
     private final Budget budget;
 
     private @Nullable Problem first;
-    private boolean hasNamedBranch;
+    private boolean hasNeedlessName;
     private boolean hasBase64;
 
     Ambiguity(Budget budget) {
@@ -24,12 +24,12 @@ final class Ambiguity {
      * Notes the branch that a value was stored in.
      *
      * @param untried the other branches that have the shape of the value
-     * @param named the branch that the only key of the value names, if any
      */
-    void chose(Schema chosen, List<Schema> untried, @Nullable String named, JsonNode value) {
-        String other = first != null ? null : named != null ? named : otherBranch(chosen, untried, value);
+    void chose(Schema chosen, List<Schema> untried, JsonNode value) {
+        String other = first != null ? null : otherBranch(chosen, untried, value);
         if (other != null) {
-            first = new Problem("the value is stored as " + chosen.getFullName() + ", but could also be " + other);
+            first = new Problem("the value is ambiguous, because it fits both " + chosen.getFullName() + " and " + other
+                    + ". Name its branch, as in {\"" + other + "\": ...}");
         }
     }
 
@@ -60,8 +60,9 @@ final class Ambiguity {
                 && LogicalValues.formatTime(type.getLogicalType().getName(), value) != null;
     }
 
-    void sawNamedBranch() {
-        hasNamedBranch = true;
+    /** Notes a name that only Avro's JSON encoding would have. */
+    void sawNeedlessName() {
+        hasNeedlessName = true;
     }
 
     void sawBase64() {
@@ -82,13 +83,14 @@ final class Ambiguity {
         first = null;
     }
 
-    /** Returns a sentence about the finding, or an empty string. */
-    String warning() {
+    /** Returns why the value is ambiguous, or null if it is not. */
+    @Nullable
+    String problem() {
         if (first != null) {
             return first.message();
         }
-        return hasNamedBranch && hasBase64
-                ? "The value names a branch as Avro's JSON encoding does, but its bytes are read as Base64."
-                : "";
+        return hasNeedlessName && hasBase64
+                ? "The value is ambiguous, because its bytes can be Base64 or, as its branch names suggest, Avro's JSON encoding. Omit the names of optional values, or select the exact form."
+                : null;
     }
 }

@@ -7,13 +7,14 @@ import io.millrace.schemas.format.Comparison;
 import io.millrace.schemas.format.Problem;
 import io.millrace.text.Quote;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.apache.avro.Schema;
 import org.apache.avro.SchemaCompatibility;
 
 /**
- * Applies Avro's rules of schema resolution. The library's checker does not name a field inside a union, and needs
- * exponential memory if records share an incompatible type.
+ * Applies Avro's rules of schema resolution, and compares logical types. The library's checker ignores those, does not name
+ * a field inside a union, and needs exponential memory if records share an incompatible type.
  */
 final class AvroCompatibility extends Comparison {
     static List<String> check(Schema reader, Schema writer) {
@@ -39,7 +40,18 @@ final class AvroCompatibility extends Comparison {
         }
         List<Schema> branches = reader.getTypes();
         Integer index = reader.getIndexNamed(writer.getFullName());
-        return index != null && matches(branches.get(index), writer) ? List.of(branches.get(index)) : branches;
+        if (index != null && matches(branches.get(index), writer)) {
+            return List.of(branches.get(index));
+        }
+        // A client promotes a primitive value to the first branch that fits, whatever its logical type is.
+        return switch (writer.getType()) {
+            case RECORD, ENUM, FIXED -> branches;
+            default ->
+                branches.stream()
+                        .filter(branch -> matches(branch, writer))
+                        .limit(1)
+                        .toList();
+        };
     }
 
     private boolean matches(Schema reader, Schema writer) {
@@ -65,6 +77,18 @@ final class AvroCompatibility extends Comparison {
     }
 
     private List<Problem> content(Schema reader, Schema writer) {
+        String read = LogicalValues.meaning(reader);
+        String written = LogicalValues.meaning(writer);
+        // Without its logical type, a time is still the same number, but a decimal is not.
+        boolean needsSameMeaning =
+                (read != null && written != null) || LogicalValues.isNumber(reader) || LogicalValues.isNumber(writer);
+        if (needsSameMeaning && !Objects.equals(read, written)) {
+            return require(
+                    false,
+                    "the reader's type " + Objects.requireNonNullElse(read, reader.getName())
+                            + " would give another meaning to values of the writer's type "
+                            + Objects.requireNonNullElse(written, writer.getName()) + ". Add a new field instead");
+        }
         return switch (reader.getType()) {
             case RECORD -> all(reader.getFields(), field -> within(field.name(), field(field, writer)));
             case ARRAY -> within("[]", compare(reader.getElementType(), writer.getElementType()));

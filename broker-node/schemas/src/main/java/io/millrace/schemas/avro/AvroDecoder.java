@@ -1,11 +1,18 @@
 package io.millrace.schemas.avro;
 
+import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.databind.JsonNode;
 import io.millrace.schemas.format.Budget;
+import io.millrace.schemas.format.InvalidDataException;
+import io.millrace.schemas.format.JsonText;
+import io.millrace.schemas.format.ParsedSchema;
 import io.millrace.schemas.format.ProblemException;
 import io.millrace.schemas.format.SchemaLimits;
 import io.millrace.schemas.format.StrictUtf8;
+import io.millrace.schemas.format.ValueForm;
 import java.io.IOException;
+import java.io.StringWriter;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -19,14 +26,18 @@ import org.jspecify.annotations.Nullable;
  * Streams one payload to JSON. Unlike the library's reader, it checks each length before it allocates. The exact form is
  * Avro's JSON encoding.
  */
-final class AvroDecoder {
+final class AvroDecoder implements BranchNames.Preview {
+    private static final JsonFactory JSON = new JsonFactory();
+
     private final ByteBuffer in;
     private final JsonGenerator json;
     private final Budget budget;
-    private final boolean isExact;
+    private final ValueForm form;
+    private final BranchNames names = new BranchNames(this);
+    private boolean hasNames;
 
-    AvroDecoder(ByteBuffer payload, JsonGenerator json, boolean isExact) {
-        this.isExact = isExact;
+    AvroDecoder(ByteBuffer payload, JsonGenerator json, ValueForm form) {
+        this.form = form;
         this.in = payload.slice().order(ByteOrder.LITTLE_ENDIAN);
         this.json = json;
         // Nulls and empty records occupy no bytes, so the end of the payload does not limit their number.
@@ -34,8 +45,7 @@ final class AvroDecoder {
                 10_000 + 100L * in.remaining(), SchemaLimits.MAX_DEPTH, "the record has too many values for its size");
     }
 
-    /** Returns the name of the record or the union branch at the top level, or an empty string. */
-    String decode(Schema schema) throws IOException {
+    ParsedSchema.Written decode(Schema schema) throws IOException {
         String name = schema.getType() == Schema.Type.RECORD ? schema.getFullName() : "";
         if (AvroSchema.hasRawPayload(schema)) {
             binary(schema, bytes(in.remaining()));
@@ -47,7 +57,7 @@ final class AvroDecoder {
         if (in.hasRemaining()) {
             throw new ProblemException("the value ends after " + in.position() + " of " + in.limit() + " bytes");
         }
-        return name;
+        return new ParsedSchema.Written(name, hasNames);
     }
 
     private void value(Schema schema) throws IOException {
@@ -71,7 +81,13 @@ final class AvroDecoder {
     /** Writes the value of a union, and returns its type. */
     private Schema branch(Schema union) throws IOException {
         Schema branch = choose(union.getTypes(), "union index");
-        if (isExact && branch.getType() != Schema.Type.NULL) {
+        boolean isNamed = switch (form) {
+            case BARE -> false;
+            case READABLE -> names.isNeeded(union, branch);
+            case EXACT -> branch.getType() != Schema.Type.NULL;
+        };
+        if (isNamed) {
+            hasNames = true;
             json.writeStartObject();
             json.writeFieldName(branch.getFullName());
             value(branch);
@@ -80,6 +96,21 @@ final class AvroDecoder {
             value(branch);
         }
         return branch;
+    }
+
+    @Override
+    public JsonNode scalar(Schema type) throws IOException, InvalidDataException {
+        StringWriter text = new StringWriter();
+        try (JsonGenerator preview = JSON.createGenerator(text)) {
+            new AvroDecoder(in, preview, form).value(type);
+        }
+        return JsonText.readValue(text.toString(), false);
+    }
+
+    @Override
+    public @Nullable String onlyKey() {
+        AvroDecoder preview = new AvroDecoder(in, json, form);
+        return preview.block() == 1 ? preview.string() : null;
     }
 
     private void object(Schema schema) throws IOException {
@@ -133,7 +164,7 @@ final class AvroDecoder {
     }
 
     private void integer(@Nullable LogicalType type, long value) throws IOException {
-        String time = type == null || isExact ? null : LogicalValues.formatTime(type.getName(), value);
+        String time = type == null || form == ValueForm.EXACT ? null : LogicalValues.formatTime(type.getName(), value);
         if (time == null) {
             json.writeNumber(value);
         } else {
@@ -142,7 +173,7 @@ final class AvroDecoder {
     }
 
     private void binary(Schema schema, byte[] bytes) throws IOException {
-        if (isExact) {
+        if (form == ValueForm.EXACT) {
             json.writeString(new String(bytes, StandardCharsets.ISO_8859_1));
             return;
         }

@@ -5,7 +5,6 @@ import com.google.common.collect.Lists;
 import io.millrace.schemas.format.Budget;
 import io.millrace.schemas.format.InvalidDataException;
 import io.millrace.schemas.format.JsonText;
-import io.millrace.schemas.format.ParsedSchema;
 import io.millrace.schemas.format.ProblemException;
 import io.millrace.schemas.format.SchemaLimits;
 import io.millrace.schemas.format.StrictUtf8;
@@ -52,14 +51,25 @@ record AvroEncoder(
         }
     }
 
-    static ParsedSchema.Encoded encode(Schema schema, String json, boolean isExact) throws InvalidDataException {
+    static byte[] encode(Schema schema, String json, boolean isExact) throws InvalidDataException {
         Ambiguity ambiguity = new Ambiguity(Budget.forEncoding(json, SchemaLimits.MAX_DEPTH));
         byte[] payload = of(
                         Budget.forEncoding(json, SchemaLimits.MAX_DEPTH),
                         isExact ? Form.EXACT : Form.READABLE,
                         ambiguity)
-                .payload(schema, JsonText.readValue(json, isExact));
-        return new ParsedSchema.Encoded(payload, ambiguity.warning());
+                .payload(schema, JsonText.readValue(json, true));
+        String problem = ambiguity.problem();
+        if (problem != null) {
+            throw new InvalidDataException(problem);
+        }
+        return payload;
+    }
+
+    /** Returns whether a readable value without a name is stored in this branch of a union. */
+    static boolean selects(Schema union, Schema branch, JsonNode value, Budget budget) throws IOException {
+        Ambiguity ambiguity = new Ambiguity(budget);
+        Schema chosen = of(budget, Form.READABLE, ambiguity).union(union, value);
+        return !ambiguity.isFound() && chosen.getFullName().equals(branch.getFullName());
     }
 
     private static AvroEncoder of(Budget budget, Form form, @Nullable Ambiguity ambiguity) {
@@ -218,56 +228,65 @@ record AvroEncoder(
     }
 
     /**
-     * A default gets the first branch that fits, and any other value the most exact one. If none fits, the value may
-     * name a branch, as it must in the exact form: <code>{"long": 1}</code>.
+     * Writes a value, and returns its branch. The value may name it, as it must in the exact form:
+     * <code>{"long": 1}</code>. Otherwise a default gets the first branch that fits, and any other value the most exact one.
      */
-    private void union(Schema union, JsonNode value) throws IOException {
+    private Schema union(Schema union, JsonNode value) throws IOException {
         budget.spend(union.getTypes().size());
+        String name = form == Form.DEFAULT ? null : namedBranch(union, value);
         if (form == Form.EXACT && !value.isNull()) {
-            String name = namedBranch(union, value);
             if (name == null) {
                 throw new ProblemException("expected an object that names one branch of " + describe(union)
                         + " in full, but found " + JsonText.quote(value));
             }
-            branch(union, name, value.get(name));
-            return;
+            return branch(union, name, value.get(name));
         }
         int start = bytes.size();
         int furthest = -1;
         boolean wasOpen = isAmbiguous();
         ProblemException closest = null;
+        if (name != null) {
+            try {
+                Schema named = branch(union, name, value.get(name));
+                if (ambiguity != null && BranchNames.isOptional(union) && namedBranch(union, value.get(name)) == null) {
+                    ambiguity.sawNeedlessName();
+                }
+                return named;
+            } catch (ProblemException e) {
+                closest = e;
+                furthest = Integer.MAX_VALUE;
+                undo(e, start, wasOpen);
+            }
+        }
         List<Schema> fitting = union.getTypes().stream()
                 .filter(type -> hasShape(type, value))
                 .sorted(Comparator.comparingInt(type -> form == Form.DEFAULT ? 0 : rank(type, value)))
                 .toList();
         for (int i = 0; i < fitting.size(); i++) {
             try {
-                branch(union, fitting.get(i).getFullName(), value);
+                Schema chosen = branch(union, fitting.get(i).getFullName(), value);
                 if (ambiguity != null) {
-                    ambiguity.chose(
-                            fitting.get(i), fitting.subList(i + 1, fitting.size()), namedBranch(union, value), value);
+                    ambiguity.chose(chosen, fitting.subList(i + 1, fitting.size()), value);
                 }
-                return;
+                return chosen;
             } catch (ProblemException e) {
-                if (budget.isExceeded()) {
-                    throw e;
-                }
-                budget.spend(20);
                 closest = bytes.size() > furthest ? e : closest;
                 furthest = Math.max(furthest, bytes.size());
-                bytes.truncate(start);
-                if (ambiguity != null && !wasOpen) {
-                    ambiguity.forget();
-                }
+                undo(e, start, wasOpen);
             }
         }
-        String name = form == Form.DEFAULT ? null : namedBranch(union, value);
-        if (name == null) {
-            throw closest == null ? mismatch(union, value) : closest;
+        throw closest == null ? mismatch(union, value) : closest;
+    }
+
+    /** Discards the output of a branch that did not fit, unless the budget is used up. */
+    private void undo(ProblemException mismatch, int start, boolean wasOpen) {
+        if (budget.isExceeded()) {
+            throw mismatch;
         }
-        branch(union, name, value.get(name));
-        if (ambiguity != null) {
-            ambiguity.sawNamedBranch();
+        budget.spend(20);
+        bytes.truncate(start);
+        if (ambiguity != null && !wasOpen) {
+            ambiguity.forget();
         }
     }
 
@@ -289,10 +308,11 @@ record AvroEncoder(
         };
     }
 
-    private void branch(Schema union, String name, JsonNode value) throws IOException {
+    private Schema branch(Schema union, String name, JsonNode value) throws IOException {
         int index = union.getIndexNamed(name);
         out.writeIndex(index);
         value(union.getTypes().get(index), value);
+        return union.getTypes().get(index);
     }
 
     private byte[] binary(Schema type, JsonNode value) throws IOException {

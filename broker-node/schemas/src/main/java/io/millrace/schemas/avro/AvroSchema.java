@@ -9,6 +9,7 @@ import io.millrace.schemas.format.ParsedSchema;
 import io.millrace.schemas.format.ProblemException;
 import io.millrace.schemas.format.SchemaLimits;
 import io.millrace.schemas.format.SharedReferences;
+import io.millrace.schemas.format.ValueForm;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -87,17 +88,17 @@ public final class AvroSchema implements ParsedSchema {
     }
 
     @Override
-    public String decode(ByteBuffer payload, JsonGenerator json, boolean isExact)
+    public Written decode(ByteBuffer payload, JsonGenerator json, ValueForm form)
             throws InvalidDataException, IOException {
         try {
-            return new AvroDecoder(payload, json, isExact).decode(schema);
+            return new AvroDecoder(payload, json, form).decode(schema);
         } catch (ProblemException e) {
             throw new InvalidDataException(e.getMessage());
         }
     }
 
     @Override
-    public Encoded encode(String json, @Nullable String message, boolean isExact) throws InvalidDataException {
+    public byte[] encode(String json, @Nullable String message, boolean isExact) throws InvalidDataException {
         try {
             return AvroEncoder.encode(schema, json, isExact);
         } catch (ProblemException e) {

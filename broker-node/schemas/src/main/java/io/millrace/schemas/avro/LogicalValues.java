@@ -78,6 +78,15 @@ final class LogicalValues {
         return decimal(type) != null || isBigDecimal(type);
     }
 
+    /** Returns what the stored values of a type mean, or null if it has no known logical type. */
+    static @Nullable String meaning(Schema type) {
+        LogicalTypes.Decimal decimal = decimal(type);
+        if (decimal != null) {
+            return "decimal with scale " + decimal.getScale();
+        }
+        return type.getLogicalType() != null || isBigDecimal(type) || isUuid(type) ? type.getProp("logicalType") : null;
+    }
+
     /** Unlike the library, this method also accepts a precision and a scale in quotes. */
     private static LogicalTypes.@Nullable Decimal decimal(Schema type) {
         if (type.getLogicalType() instanceof LogicalTypes.Decimal decimal) {

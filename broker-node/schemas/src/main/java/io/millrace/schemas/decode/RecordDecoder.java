@@ -19,6 +19,7 @@ import io.millrace.schemas.format.InvalidDataException;
 import io.millrace.schemas.format.JsonText;
 import io.millrace.schemas.format.ParsedSchema;
 import io.millrace.schemas.format.SchemaLimits;
+import io.millrace.schemas.format.ValueForm;
 import io.millrace.schemas.registry.SchemaCatalog;
 import io.millrace.schemas.registry.SchemaRegistry;
 import io.millrace.schemas.state.RegistryException;
@@ -109,24 +110,24 @@ public final class RecordDecoder {
     }
 
     public @Nullable Decoded key(byte @Nullable [] key) {
-        return key(key, false);
+        return key(key, ValueForm.READABLE);
     }
 
     /** Works like {@link #value}, but also returns null for eight bytes that do not decode, which are usually an integer. */
-    public @Nullable Decoded key(byte @Nullable [] key, boolean isExact) {
-        Decoded decoded = value(key, isExact);
+    public @Nullable Decoded key(byte @Nullable [] key, ValueForm form) {
+        Decoded decoded = value(key, form);
         return key != null && key.length == Long.BYTES && decoded != null && decoded.json() == null ? null : decoded;
     }
 
     public @Nullable Decoded value(byte @Nullable [] data) {
-        return value(data, false);
+        return value(data, ValueForm.READABLE);
     }
 
     /**
      * Returns the JSON or the reason why there is none, or null if the data does not begin with a schema ID. Faults:
      * CANCELLED, OVERLOADED.
      */
-    public @Nullable Decoded value(byte @Nullable [] data, boolean isExact) {
+    public @Nullable Decoded value(byte @Nullable [] data, ValueForm form) {
         int id = data == null ? 0 : SchemaIds.of(data);
         if (data == null || id <= 0) {
             return null;
@@ -136,11 +137,11 @@ public final class RecordDecoder {
         }
         ParsedSchema schema = find(id);
         if (schema != null) {
-            return decode(id, data, schema, isExact);
+            return decode(id, data, schema, form);
         }
         boolean mayBeJson = data.length > PREFIX_BYTES && (data[PREFIX_BYTES] == '{' || data[PREFIX_BYTES] == '[');
         Decoded plain = mayBeJson && Utf8.isWellFormed(data, PREFIX_BYTES, data.length - PREFIX_BYTES)
-                ? decode(id, data, null, isExact)
+                ? decode(id, data, null, form)
                 : null;
         return plain != null && plain.json() != null
                 ? plain
@@ -219,22 +220,21 @@ public final class RecordDecoder {
     }
 
     /** Decodes the payload with a schema, or copies it as JSON if the schema is null. */
-    private Decoded decode(int id, byte[] data, @Nullable ParsedSchema schema, boolean isExact) {
-        String typeName = "";
+    private Decoded decode(int id, byte[] data, @Nullable ParsedSchema schema, ValueForm form) {
+        ParsedSchema.Written written = new ParsedSchema.Written("", false);
         Output output = new Output();
         try (JsonGenerator json = JSON.createGenerator(output)) {
             if (schema == null) {
                 JsonText.copy(new String(data, PREFIX_BYTES, data.length - PREFIX_BYTES, UTF_8), json);
             } else {
-                typeName =
-                        schema.decode(ByteBuffer.wrap(data, PREFIX_BYTES, data.length - PREFIX_BYTES), json, isExact);
+                written = schema.decode(ByteBuffer.wrap(data, PREFIX_BYTES, data.length - PREFIX_BYTES), json, form);
             }
         } catch (InvalidDataException | IOException e) {
             return Decoded.failed(id, "Cannot decode the data with schema " + id + ". " + e.getMessage());
         } finally {
             workBytes += output.bytes.size();
         }
-        return new Decoded(id, output.bytes.toByteArray(), "", typeName);
+        return new Decoded(id, output.bytes.toByteArray(), "", written.typeName(), written.hasNames());
     }
 
     private static final class Output extends OutputStream {

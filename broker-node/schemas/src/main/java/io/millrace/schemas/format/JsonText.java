@@ -32,8 +32,8 @@ public final class JsonText {
     private static final Set<String> LITERALS = Set.of("default", "const", "enum", "examples");
     private static final ObjectReader READER = reader(SchemaLimits.MAX_DEPTH);
 
-    /** The exact form of a value has a second level for each union and for each repeated message. */
-    private static final ObjectReader EXACT_READER = reader(2 * SchemaLimits.MAX_DEPTH + 2);
+    /** A value with names has a second level for each union and for each repeated message. */
+    private static final ObjectReader NAMED_READER = reader(2 * SchemaLimits.MAX_DEPTH + 2);
 
     private JsonText() {}
 
@@ -58,12 +58,12 @@ public final class JsonText {
         }
     }
 
-    public static JsonNode readValue(String text, boolean isExactForm) throws InvalidDataException {
+    public static JsonNode readValue(String text, boolean mayHaveNames) throws InvalidDataException {
         if (text.length() > SchemaLimits.MAX_DECODED_BYTES) {
             throw new InvalidDataException("The value exceeds " + SchemaLimits.MAX_DECODED_BYTES + " bytes.");
         }
         try {
-            ObjectReader reader = isExactForm ? EXACT_READER : READER;
+            ObjectReader reader = mayHaveNames ? NAMED_READER : READER;
             return read(reader.with(JsonParser.Feature.STRICT_DUPLICATE_DETECTION), text, true);
         } catch (IOException | NumberFormatException e) {
             throw new InvalidDataException("The value " + describe(e));

@@ -30,24 +30,25 @@ public interface ParsedSchema {
 
     /**
      * Writes the whole payload as one JSON value. The generator throws an IOException if its output is too long.
-     *
-     * @param isExact whether to write the exact form, which names each union branch and message, instead of the readable one
-     * @return the full name of the message, record or union branch at the top level, or an empty string
      */
-    String decode(ByteBuffer payload, JsonGenerator json, boolean isExact) throws InvalidDataException, IOException;
+    Written decode(ByteBuffer payload, JsonGenerator json, ValueForm form) throws InvalidDataException, IOException;
 
     /**
-     * Returns the payload for a JSON value in a form that {@link #decode} writes.
+     * Returns the payload for a JSON value in a form that {@link #decode} writes. A value that fits several types
+     * equally well is invalid.
      *
-     * @param message the name of a Protobuf message, or null for the first one. The exact form contains it
+     * @param message the name of a Protobuf message, or null for the one that the value names, or else the first one
      */
-    Encoded encode(String json, @Nullable String message, boolean isExact) throws InvalidDataException;
+    byte[] encode(String json, @Nullable String message, boolean isExact) throws InvalidDataException;
 
-    /** Returns the payload for the readable form, even if that is ambiguous. */
+    /** Returns the payload for the readable form. */
     default byte[] encode(String json, @Nullable String message) throws InvalidDataException {
-        return encode(json, message, false).payload();
+        return encode(json, message, false);
     }
 
-    /** @param warning why the JSON could also mean another value, or an empty string */
-    record Encoded(byte[] payload, String warning) {}
+    /**
+     * @param typeName the full name of the message, record or union branch at the top level, or an empty string
+     * @param hasNames whether the JSON differs from the bare form by the name of a branch or a message
+     */
+    record Written(String typeName, boolean hasNames) {}
 }

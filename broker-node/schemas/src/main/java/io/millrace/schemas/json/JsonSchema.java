@@ -10,6 +10,7 @@ import io.millrace.schemas.format.ParsedSchema;
 import io.millrace.schemas.format.ProblemException;
 import io.millrace.schemas.format.SchemaLimits;
 import io.millrace.schemas.format.StrictUtf8;
+import io.millrace.schemas.format.ValueForm;
 import io.millrace.text.Utf8Text;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -50,23 +51,22 @@ public final class JsonSchema implements ParsedSchema {
     }
 
     @Override
-    public String decode(ByteBuffer payload, JsonGenerator json, boolean isExact)
+    public Written decode(ByteBuffer payload, JsonGenerator json, ValueForm form)
             throws InvalidDataException, IOException {
         try {
             JsonText.copy(StrictUtf8.read(payload.slice(), payload.remaining()), json);
-            return "";
+            return new Written("", false);
         } catch (ProblemException e) {
             throw new InvalidDataException(e.getMessage());
         }
     }
 
     @Override
-    public Encoded encode(String json, @Nullable String message, boolean isExact) throws InvalidDataException {
+    public byte[] encode(String json, @Nullable String message, boolean isExact) throws InvalidDataException {
         JsonNode value = JsonText.readValue(json, false);
         try {
             new JsonValidator(Budget.forEncoding(json, 2 * SchemaLimits.MAX_DEPTH)).check(root, value);
-            return new Encoded(
-                    StrictUtf8.bytes(Utf8Text.withoutByteOrderMark(json).strip()), "");
+            return StrictUtf8.bytes(Utf8Text.withoutByteOrderMark(json).strip());
         } catch (ProblemException e) {
             throw new InvalidDataException(e.getMessage());
         }

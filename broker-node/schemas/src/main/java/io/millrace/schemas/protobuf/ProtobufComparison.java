@@ -1,5 +1,13 @@
 package io.millrace.schemas.protobuf;
 
+import static com.google.protobuf.Descriptors.FieldDescriptor.Type.BOOL;
+import static com.google.protobuf.Descriptors.FieldDescriptor.Type.BYTES;
+import static com.google.protobuf.Descriptors.FieldDescriptor.Type.ENUM;
+import static com.google.protobuf.Descriptors.FieldDescriptor.Type.INT32;
+import static com.google.protobuf.Descriptors.FieldDescriptor.Type.SINT32;
+import static com.google.protobuf.Descriptors.FieldDescriptor.Type.STRING;
+import static com.google.protobuf.Descriptors.FieldDescriptor.Type.UINT32;
+
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
@@ -64,10 +72,10 @@ final class ProtobufComparison {
         boolean areMessages = read.getJavaType() == JavaType.MESSAGE && written.getJavaType() == JavaType.MESSAGE;
         if (areMessages && correspond(read.getMessageType(), written.getMessageType())) {
             pending.add(new Pair(read.getMessageType(), written.getMessageType()));
-        } else if (areMessages || encoding(read) != encoding(written)) {
+        } else if (areMessages || !keepsValues(read.getType(), written.getType())) {
             report(read, "is written as " + Types.typeName(written) + ", but read as " + Types.typeName(read));
-        } else if (written.isPackable() && !read.isRepeated()) {
-            report(read, "is written as a list of numbers, but read as a single one");
+        } else if (written.isRepeated() && !read.isRepeated()) {
+            report(read, "is written as a list, but read as a single value");
         }
     }
 
@@ -78,16 +86,17 @@ final class ProtobufComparison {
                 : Types.localName(reader).equals(Types.localName(writer));
     }
 
-    /** Returns the same value for types that can replace each other. */
-    private static FieldDescriptor.Type encoding(FieldDescriptor field) {
-        return switch (field.getType()) {
-            case INT32, UINT32, UINT64, BOOL, ENUM -> FieldDescriptor.Type.INT64;
-            case SINT32 -> FieldDescriptor.Type.SINT64;
-            case SFIXED32 -> FieldDescriptor.Type.FIXED32;
-            case SFIXED64 -> FieldDescriptor.Type.FIXED64;
-            case STRING -> FieldDescriptor.Type.BYTES;
-            default -> field.getType();
-        };
+    /** Protobuf also reads an integer as a narrower type, or with another sign, but then changes its value without an error. */
+    private static boolean keepsValues(FieldDescriptor.Type read, FieldDescriptor.Type written) {
+        return read == written
+                || switch (read) {
+                    case INT32, ENUM -> Set.of(BOOL, INT32, ENUM).contains(written);
+                    case INT64 -> Set.of(BOOL, INT32, UINT32, ENUM).contains(written);
+                    case UINT32, UINT64 -> written == BOOL || written == UINT32;
+                    case SINT64 -> written == SINT32;
+                    case STRING, BYTES -> written == STRING || written == BYTES;
+                    default -> false;
+                };
     }
 
     private void oneofs(Descriptor reader, Descriptor writer) {

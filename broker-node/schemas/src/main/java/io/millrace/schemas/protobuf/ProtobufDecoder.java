@@ -18,7 +18,9 @@ import com.google.protobuf.util.Durations;
 import com.google.protobuf.util.Timestamps;
 import io.millrace.schemas.format.Budget;
 import io.millrace.schemas.format.InvalidDataException;
+import io.millrace.schemas.format.ParsedSchema;
 import io.millrace.schemas.format.ProblemException;
+import io.millrace.schemas.format.ValueForm;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -39,15 +41,19 @@ final class ProtobufDecoder {
     private final JsonGenerator json;
     private final Budget budget = JsonForm.budget();
 
+    private final ValueForm valueForm;
     private final boolean isExact;
+    private final Messages messages;
 
-    ProtobufDecoder(JsonGenerator json, boolean isExact) {
+    ProtobufDecoder(JsonGenerator json, ValueForm valueForm, Messages messages) {
         this.json = json;
-        this.isExact = isExact;
+        this.valueForm = valueForm;
+        this.isExact = valueForm == ValueForm.EXACT;
+        this.messages = messages;
     }
 
-    /** Returns the name of the message. */
-    String decode(List<Messages.Candidate> candidates) throws InvalidDataException, IOException {
+    ParsedSchema.Written decode(ByteString payload) throws InvalidDataException, IOException {
+        var candidates = messages.candidates(payload);
         var first = candidates.get(0);
         var chosen = candidates.stream().allMatch(other -> other.type().equals(first.type()))
                 ? first
@@ -59,15 +65,7 @@ final class ProtobufDecoder {
                 read(first.type(), first.body(), null);
                 chosen = first;
             }
-            if (isExact) {
-                json.writeStartObject();
-                json.writeFieldName(chosen.type().getFullName());
-            }
-            message(chosen.type(), chosen.body());
-            if (isExact) {
-                json.writeEndObject();
-            }
-            return chosen.type().getFullName();
+            return new ParsedSchema.Written(chosen.type().getFullName(), message(chosen.type(), chosen.body(), true));
         } catch (InvalidProtocolBufferException | ProblemException e) {
             throw new InvalidDataException(problem(e).getMessage());
         }
@@ -81,7 +79,7 @@ final class ProtobufDecoder {
 
     private boolean fits(Messages.Candidate candidate) {
         try {
-            new ProtobufDecoder(json, isExact).read(candidate.type(), candidate.body(), null);
+            new ProtobufDecoder(json, valueForm, messages).read(candidate.type(), candidate.body(), null);
             return true;
         } catch (IOException | ProblemException e) {
             return false;
@@ -159,12 +157,36 @@ final class ProtobufDecoder {
         };
     }
 
-    private void message(Descriptor type, ByteString body) throws IOException {
+    /** Returns whether another message of the schema has all the fields that this one shows. */
+    private boolean isAmbiguous(Descriptor type, Map<FieldDescriptor, List<Object>> fields) {
+        if (messages.all().size() == 1) {
+            return false;
+        }
+        List<FieldDescriptor> shown = type.getFields().stream()
+                .filter(field -> isShown(field, fields))
+                .toList();
+        return messages.all().stream()
+                .anyMatch(other -> !other.equals(type)
+                        && other.getFields().size() >= shown.size()
+                        && shown.stream().allMatch(field -> other.findFieldByName(field.getName()) != null));
+    }
+
+    private static boolean isShown(FieldDescriptor field, Map<FieldDescriptor, List<Object>> fields) {
+        return fields.containsKey(field) || !field.hasPresence();
+    }
+
+    /** Writes a message, and returns whether it has its name as a key. */
+    private boolean message(Descriptor type, ByteString body, boolean isTopLevel) throws IOException {
         budget.enter();
         JsonForm form = JsonForm.of(type, isExact);
         List<ByteString> unknown = new ArrayList<>(0);
         var fields = read(type, body, form == JsonForm.OBJECT ? unknown : null);
         IntFunction<Object> part = number -> single(type.findFieldByNumber(number), fields);
+        boolean isNamed = isTopLevel && (isExact || (valueForm == ValueForm.READABLE && isAmbiguous(type, fields)));
+        if (isNamed) {
+            json.writeStartObject();
+            json.writeFieldName(type.getFullName());
+        }
         switch (form) {
             case OBJECT -> object(type, fields, unknown);
             case WRAPPER -> field(type.findFieldByNumber(1), fields);
@@ -191,7 +213,11 @@ final class ProtobufDecoder {
                 }
             }
         }
+        if (isNamed) {
+            json.writeEndObject();
+        }
         budget.leave();
+        return isNamed;
     }
 
     private void object(Descriptor type, Map<FieldDescriptor, List<Object>> fields, List<ByteString> unknown)
@@ -199,7 +225,7 @@ final class ProtobufDecoder {
         json.writeStartObject();
         for (FieldDescriptor field : type.getFields()) {
             try {
-                if (fields.containsKey(field) || !field.hasPresence()) {
+                if (isShown(field, fields)) {
                     json.writeFieldName(field.getName());
                     field(field, fields);
                 } else {
@@ -260,7 +286,7 @@ final class ProtobufDecoder {
 
     private void value(FieldDescriptor field, Object value) throws IOException {
         switch (field.getJavaType()) {
-            case MESSAGE -> message(field.getMessageType(), (ByteString) value);
+            case MESSAGE -> message(field.getMessageType(), (ByteString) value, false);
             case BYTE_STRING -> json.writeBinary(((ByteString) value).toByteArray());
             case STRING -> json.writeString((String) value);
             case BOOLEAN -> json.writeBoolean((boolean) value);

@@ -21,8 +21,6 @@ import com.google.protobuf.util.Timestamps;
 import io.millrace.schemas.format.Budget;
 import io.millrace.schemas.format.InvalidDataException;
 import io.millrace.schemas.format.JsonText;
-import io.millrace.schemas.format.ParsedSchema;
-import io.millrace.schemas.format.Problem;
 import io.millrace.schemas.format.ProblemException;
 import io.millrace.schemas.format.StrictUtf8;
 import java.io.IOException;
@@ -47,49 +45,60 @@ final class ProtobufEncoder {
     private final Budget budget = JsonForm.budget();
 
     private final boolean isExact;
-    private String warning = "";
 
     ProtobufEncoder(boolean isExact) {
         this.isExact = isExact;
     }
 
     /** @param name selects the message, unless the form is exact */
-    ParsedSchema.Encoded encode(Messages messages, @Nullable String name, JsonNode json) throws InvalidDataException {
-        Descriptor type = isExact ? namedType(messages, json) : messages.select(name);
+    byte[] encode(Messages messages, @Nullable String name, JsonNode json) throws InvalidDataException {
+        Descriptor named = messages.all().stream()
+                .filter(type -> json.size() == 1 && json.has(type.getFullName()))
+                .findFirst()
+                .orElse(null);
+        Descriptor selected = messages.select(isExact ? null : name);
+        if (isExact && named == null) {
+            throw new InvalidDataException("Expected an object whose only key is the full name of a message, such as "
+                    + selected.getFullName() + ".");
+        }
         try {
-            byte[] payload = Messages.payload(message(type, isExact ? json.get(type.getFullName()) : json));
-            if (name == null && !isExact) {
-                checkOtherTypes(messages, type, json);
+            if (named != null && (isExact || !hasField(selected, named.getFullName()))) {
+                require(
+                        isExact || name == null || named.equals(selected),
+                        "the value names the message " + named.getFullName() + ", but " + selected.getFullName()
+                                + " is selected");
+                return Messages.payload(message(named, json.get(named.getFullName())));
             }
-            return new ParsedSchema.Encoded(payload, warning);
+            byte[] payload = Messages.payload(message(selected, json));
+            Descriptor other = name != null ? null : named != null ? named : otherType(messages, selected, json);
+            if (other != null) {
+                throw new ProblemException("the value is ambiguous, because it fits both " + selected.getFullName()
+                        + " and " + other.getFullName() + ". Select a message, or name it, as in {\""
+                        + selected.getFullName() + "\": ...}");
+            }
+            return payload;
         } catch (IOException | ProblemException e) {
             throw new InvalidDataException(String.valueOf(e.getMessage()));
         }
     }
 
-    private static Descriptor namedType(Messages messages, JsonNode json) throws InvalidDataException {
-        String example = messages.select(null).getFullName();
-        return messages.all().stream()
-                .filter(type -> json.size() == 1 && json.has(type.getFullName()))
-                .findFirst()
-                .orElseThrow(() -> new InvalidDataException(
-                        "Expected an object whose only key is the full name of a message, such as " + example + "."));
-    }
-
-    /** Warns if the value also fits another message. That check has its own budget, so it cannot make the value fail. */
-    private void checkOtherTypes(Messages messages, Descriptor chosen, JsonNode json) {
+    /** Returns another message that the value fits, or null. The search has its own budget. */
+    private static @Nullable Descriptor otherType(Messages messages, Descriptor chosen, JsonNode json) {
         ProtobufEncoder trial = new ProtobufEncoder(false);
-        messages.all().stream()
+        return messages.all().stream()
                 .filter(type -> !type.equals(chosen) && hasFields(type, json) && trial.mayFit(type, json))
                 .findFirst()
-                .ifPresent(other -> warning = new Problem("the value is stored as " + chosen.getFullName()
-                                + ", but could also be " + other.getFullName())
-                        .message());
+                .orElse(null);
     }
 
     private static boolean hasFields(Descriptor type, JsonNode json) {
-        return Iterators.all(
-                json.fieldNames(), name -> name.equals(JsonForm.UNKNOWN_FIELDS) || type.findFieldByName(name) != null);
+        return Iterators.all(json.fieldNames(), name -> name.equals(JsonForm.UNKNOWN_FIELDS) || hasField(type, name));
+    }
+
+    private static boolean hasField(Descriptor type, String name) {
+        return type.findFieldByName(name) != null
+                || type.getFields().stream()
+                        .anyMatch(field -> field.getJsonName().equals(name));
     }
 
     private boolean mayFit(Descriptor type, JsonNode json) {
@@ -118,8 +127,8 @@ final class ProtobufEncoder {
             case WRAPPER -> field(message, type.findFieldByNumber(1), json);
             case VALUE -> {
                 if (json.isTextual() && NOT_FINITE.contains(json.asText())) {
-                    warning =
-                            "The value " + JsonText.quote(json) + " is stored as a string, but could also be a number.";
+                    throw new ProblemException("the value " + JsonText.quote(json)
+                            + " is ambiguous, because it can be a string or a number. Use the exact form");
                 }
                 field(message, type.findFieldByName(kind(json)), json);
             }

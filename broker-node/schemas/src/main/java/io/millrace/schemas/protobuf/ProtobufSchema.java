@@ -15,6 +15,7 @@ import io.millrace.schemas.format.JsonText;
 import io.millrace.schemas.format.ParsedSchema;
 import io.millrace.schemas.format.SchemaLimits;
 import io.millrace.schemas.format.SharedReferences;
+import io.millrace.schemas.format.ValueForm;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Base64;
@@ -118,13 +119,13 @@ public final class ProtobufSchema implements ParsedSchema {
     }
 
     @Override
-    public String decode(ByteBuffer payload, JsonGenerator json, boolean isExact)
+    public Written decode(ByteBuffer payload, JsonGenerator json, ValueForm form)
             throws InvalidDataException, IOException {
-        return new ProtobufDecoder(json, isExact).decode(messages.candidates(ByteString.copyFrom(payload.duplicate())));
+        return new ProtobufDecoder(json, form, messages).decode(ByteString.copyFrom(payload.duplicate()));
     }
 
     @Override
-    public Encoded encode(String json, @Nullable String message, boolean isExact) throws InvalidDataException {
-        return new ProtobufEncoder(isExact).encode(messages, message, JsonText.readValue(json, isExact));
+    public byte[] encode(String json, @Nullable String message, boolean isExact) throws InvalidDataException {
+        return new ProtobufEncoder(isExact).encode(messages, message, JsonText.readValue(json, true));
     }
 }

@@ -58,7 +58,7 @@ final class AvroRecordsTest {
             ['null','string'] | 0204c3bc | 'ü'
             ['long','double'] | 020000000000000040 | 2.0
             ['double','long'] | 0202 | 1
-            ['bytes','string'] | 020861626364 | 'abcd'
+            ['bytes','string'] | 020861626364 | {'string':'abcd'}
             {'type':'array','items':'null'} | 0400 | [null,null]
             {'type':'int','logicalType':'date'} | 01 | '1969-12-31'
             {'type':'int','logicalType':'time-millis'} | 00 | '00:00:00'

@@ -23,12 +23,11 @@ import org.apache.avro.generic.GenericDatumReader;
 import org.apache.avro.io.BinaryEncoder;
 import org.apache.avro.io.DecoderFactory;
 import org.apache.avro.io.EncoderFactory;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Decoding and encoding return the same bytes in the exact form. The readable form does so too, or warns. */
+/** Decoding and encoding return the same bytes, in the exact form and in the readable one. */
 final class AvroRoundTripTest {
     /** Each line has types of which a union can contain only one. */
     private static final List<List<String>> KINDS =
@@ -153,22 +152,45 @@ final class AvroRoundTripTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-            ['null','string']                                  | 'abcd'             |
-            ['long','double']                                  | 1                  |
-            ['long','double']                                  | 1.0                |
-            ['string','bytes']                                 | 'tea'              |
-            ['string',{'type':'int','logicalType':'date'}]     | 'today'            |
-            ['null','long']                                    | {'long':1}         |
-            ['string','bytes']                                 | 'AQI='             | Field 'f': the value is stored as string, but could also be bytes
-            ['string','double']                                | 'Infinity'         | stored as string, but could also be double
-            ['string',{'type':'int','logicalType':'date'}]     | '2024-01-01'       | stored as int, but could also be string
-            ['bytes',{'type':'map','values':'string'}]         | {'bytes':'AQI='}   | stored as map, but could also be bytes
-            ['null','bytes']                                   | {'bytes':'abcd'}   | read as Base64
+            ['null','string']                              | 'abcd'                   | 'abcd'
+            ['long','double']                              | 1                        | 1
+            ['long','double']                              | 1.0                      | 1.0
+            ['null','long']                                | {'long':1}               | 1
+            ['int','long']                                 | {'long':1}               | {'long':1}
+            ['int','long']                                 | 5000000000               | 5000000000
+            ['string','bytes']                             | 'tea'                    | 'tea'
+            ['string','bytes']                             | {'string':'abcd'}        | {'string':'abcd'}
+            ['string',{'type':'int','logicalType':'date'}] | 'today'                  | 'today'
+            ['bytes',{'type':'map','values':'string'}]     | {'bytes':'AQI='}         | 'AQI='
+            ['bytes',{'type':'map','values':'string'}]     | {'bytes':'?'}            | {'map':{'bytes':'?'}}
+            [CREATED,DELETED]                              | {'Deleted':{'id':'7'}}   | {'Deleted':{'id':'7'}}
+            [CREATED,PAID]                                 | {'Paid':{'sum':'7'}}     | {'sum':'7'}
             """)
-    void onlyAnAmbiguousValueHasAWarning(String type, String value, @Nullable String warning) throws Exception {
-        AvroSchema schema = parse(record("R", "{'name':'f','type':" + type + "}"));
-        assertThat(schema.encode(json("{'f':" + value + "}"), null, false).warning())
-                .matches(text -> warning == null ? text.isEmpty() : text.contains(warning));
+    void aBranchIsNamedWhereTheValueAloneIsAmbiguous(String type, String given, String printed) throws Exception {
+        AvroSchema schema = withField(type);
+        assertThat(Payloads.decode(schema, schema.encode(json("{'f':" + given + "}"), null)))
+                .isEqualTo(json("{'f':" + printed + "}"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            [CREATED,DELETED]                              | {'id':'7'}       | Field 'f': the value is ambiguous, because it fits both Created and Deleted
+            ['string','bytes']                             | 'AQI='           | both string and bytes
+            ['string','double']                            | 'Infinity'       | both string and double
+            ['string',{'type':'int','logicalType':'date'}] | '2024-01-01'     | both int and string
+            ['null','bytes']                               | {'bytes':'abcd'} | can be Base64
+            """)
+    void anAmbiguousValueIsRefused(String type, String value, String reason) {
+        assertThatThrownBy(() -> withField(type).encode(json("{'f':" + value + "}"), null))
+                .hasMessageContaining(reason);
+    }
+
+    private static AvroSchema withField(String type) throws Exception {
+        String id = "{'name':'id','type':'string'}";
+        String expanded = type.replace("CREATED", record("Created", id))
+                .replace("DELETED", record("Deleted", id))
+                .replace("PAID", record("Paid", id.replace("id", "sum")));
+        return parse(record("R", "{'name':'f','type':" + expanded + "}"));
     }
 
     @ParameterizedTest

@@ -143,6 +143,38 @@ final class AvroSchemaTest {
                 .contains("'address.zip", reason);
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            bytes decimal 9 2            | bytes decimal 9 4             | false
+            bytes decimal 9 2            | bytes decimal 12 2            | true
+            bytes decimal 9 2            | bytes big-decimal             | false
+            bytes decimal 9 2            | string none                   | false
+            bytes none                   | bytes decimal 9 2             | false
+            long timestamp-millis        | long timestamp-micros         | false
+            long timestamp-millis        | long local-timestamp-millis   | false
+            int date                     | long timestamp-millis         | false
+            int time-millis              | long time-micros              | false
+            long none                    | long timestamp-millis         | true
+            string uuid                  | string none                   | true
+            """)
+    void aLogicalTypeMustKeepTheMeaningOfStoredValues(String writer, String reader, boolean isCompatible)
+            throws Exception {
+        for (String outer : List.of("T", "['null',T,'double']", "{'type':'array','items':T}")) {
+            assertThat(logical(outer, reader).incompatibilitiesWith(logical(outer, writer)))
+                    .as(outer)
+                    .hasSize(isCompatible ? 0 : 1)
+                    .allMatch(reason -> reason.contains("another meaning"));
+        }
+    }
+
+    /** The words are the type, the logical type, and optionally the precision and the scale. */
+    private static AvroSchema logical(String outer, String words) throws InvalidSchemaException {
+        List<String> parts = List.of(words.split(" "));
+        String digits = parts.size() == 2 ? "" : ",'precision':" + parts.get(2) + ",'scale':" + parts.get(3);
+        return parse(outer.replace(
+                "T", "{'type':'" + parts.get(0) + "','logicalType':'" + parts.get(1) + "'" + digits + "}"));
+    }
+
     @Test
     void aSchemaWithAnAmbiguousAliasReadsItself() throws Exception {
         String text = record("R", "{'name':'a','type':'int','aliases':['b']},{'name':'b','type':'int'}");

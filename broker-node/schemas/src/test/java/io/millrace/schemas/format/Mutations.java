@@ -69,9 +69,7 @@ public final class Mutations {
                     HexFormat.of().formatHex(bytes), () -> JSON.readTree(Payloads.decodeExact(schema, bytes)));
             String exact = mutate(Payloads.decodeExact(schema, payload));
             assertTypedAndBounded(
-                    exact,
-                    () -> JSON.readTree(Payloads.decodeExact(
-                            schema, schema.encode(exact, null, true).payload())));
+                    exact, () -> JSON.readTree(Payloads.decodeExact(schema, schema.encode(exact, null, true))));
             String text = mutate(json);
             assertTypedAndBounded(text, () -> assertDecodes(schema, schema.encode(text, null)));
         }

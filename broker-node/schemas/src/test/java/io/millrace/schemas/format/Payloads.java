@@ -34,7 +34,7 @@ public final class Payloads {
     private static String decode(ParsedSchema schema, ByteBuffer payload, boolean isExact) throws InvalidDataException {
         ByteArrayOutputStream text = new ByteArrayOutputStream();
         try (JsonGenerator json = JSON.createGenerator(limited(text))) {
-            schema.decode(payload, json, isExact);
+            schema.decode(payload, json, isExact ? ValueForm.EXACT : ValueForm.READABLE);
         } catch (IOException e) {
             if (text.size() > SchemaLimits.MAX_DECODED_BYTES) {
                 throw new InvalidDataException("The output is too long.");
@@ -44,25 +44,25 @@ public final class Payloads {
         return text.toString(StandardCharsets.UTF_8);
     }
 
-    /** Checks that the exact form of a payload gives the same bytes again, and that the readable one does or warns. */
+    /** Checks that both forms of a payload give the same bytes again, except for the Protobuf values that are refused. */
     public static void assertSurvives(ParsedSchema schema, byte[] payload) throws InvalidDataException {
         String exact = decodeExact(schema, payload);
-        ParsedSchema.Encoded copy = schema.encode(exact, null, true);
-        assertThat(copy.payload()).as("%s in %s", exact, schema.canonicalText()).isEqualTo(payload);
-        assertThat(copy.warning()).isEmpty();
+        assertThat(schema.encode(exact, null, true))
+                .as("%s in %s", exact, schema.canonicalText())
+                .isEqualTo(payload);
         String readable = decode(schema, payload);
         try {
-            copy = schema.encode(readable, null, false);
-        } catch (InvalidDataException refused) {
-            // Without a name, only the first message of a Protobuf schema is accepted.
-            assertThat(schema).as("%s: %s", readable, refused).isInstanceOf(ProtobufSchema.class);
-            assertThat(payload[0]).as("%s: %s", readable, refused).isNotZero();
-            return;
-        }
-        if (copy.warning().isEmpty()) {
-            assertThat(copy.payload())
+            assertThat(schema.encode(readable, null))
                     .as("%s in %s", readable, schema.canonicalText())
                     .isEqualTo(payload);
+        } catch (InvalidDataException refused) {
+            // Without a name, only the first message of a Protobuf schema is accepted.
+            assertThat(schema)
+                    .as("%s in %s: %s", readable, schema.canonicalText(), refused)
+                    .isInstanceOf(ProtobufSchema.class);
+            assertThat(payload[0] != 0 || String.valueOf(refused.getMessage()).contains("a string or a number"))
+                    .as("%s: %s", readable, refused)
+                    .isTrue();
         }
     }
 

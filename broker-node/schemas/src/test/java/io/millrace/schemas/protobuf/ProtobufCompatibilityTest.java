@@ -19,9 +19,9 @@ final class ProtobufCompatibilityTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             optional int32 a = 1;               | optional string a = 2;
-            optional int32 a = 1;               | optional uint64 renamed = 1;
+            optional int32 a = 1;               | optional int64 renamed = 1;
             optional int32 a = 1;               | repeated E a = 1;
-            repeated string a = 1;              | optional bytes a = 1;
+            optional string a = 1;              | optional bytes a = 1;
             optional M a = 1;                   | repeated M a = 1;
             required bool a = 1;                | optional bool a = 1;
             map<string, N> a = 1;               | reserved 1;
@@ -41,6 +41,11 @@ final class ProtobufCompatibilityTest {
             optional N a = 1;        | optional M a = 1;             | M.a (number 1) is written as N, but read as M
             optional bytes a = 1;    | optional N a = 1;             | M.a (number 1) is written as bytes
             repeated int32 a = 1;    | optional int32 a = 1;         | M.a (number 1) is written as a list
+            repeated string a = 1;   | optional string a = 1;        | M.a (number 1) is written as a list
+            optional int64 a = 1;    | optional int32 a = 1;         | M.a (number 1) is written as int64, but read as int32
+            optional int32 a = 1;    | optional uint64 a = 1;        | M.a (number 1) is written as int32, but read as uint64
+            optional int32 a = 1;    | optional bool a = 1;          | M.a (number 1) is written as int32, but read as bool
+            optional fixed32 a = 1;  | optional sfixed32 a = 1;      | M.a (number 1) is written as fixed32
             map<bool, N> a = 1;      | map<string, N> a = 1;         | M.AEntry.key
             optional N a = 1;        | required N a = 1;             | M.a (number 1) is required in the reader
             reserved 2;              | required N a = 1;             | M.a (number 1) is required in the reader

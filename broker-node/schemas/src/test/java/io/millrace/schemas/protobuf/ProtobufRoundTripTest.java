@@ -9,11 +9,11 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnknownFieldSet;
+import io.millrace.schemas.format.InvalidDataException;
 import io.millrace.schemas.format.ParsedSchema;
 import io.millrace.schemas.format.Payloads;
 import io.millrace.testing.AlsoNightly;
 import io.millrace.testing.Seeds;
-import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Decoding and encoding return the same bytes in the exact form. The readable form does so too, or warns. */
+/** Decoding and encoding return the same bytes in the exact form. The readable form does so too, or is refused. */
 final class ProtobufRoundTripTest {
     private static final String SCHEMA = """
             syntax = "proto3"; package shop;
@@ -61,11 +61,14 @@ final class ProtobufRoundTripTest {
                 Descriptor type = pick(types);
                 byte[] payload = Messages.payload(message(type, 3));
                 Payloads.assertSurvives(schema, payload);
-                ParsedSchema.Encoded named = schema.encode(Payloads.decode(schema, payload), type.getFullName(), false);
-                assertThat(Arrays.equals(named.payload(), payload)
-                                || named.warning().contains("could also be a number"))
-                        .as("%s in %s", Payloads.decode(schema, payload), text)
-                        .isTrue();
+                String readable = Payloads.decode(schema, payload);
+                try {
+                    assertThat(schema.encode(readable, type.getFullName()))
+                            .as("%s in %s", readable, text)
+                            .isEqualTo(payload);
+                } catch (InvalidDataException refused) {
+                    assertThat(refused).hasMessageContaining("a string or a number");
+                }
             }
         }
     }
@@ -129,14 +132,18 @@ final class ProtobufRoundTripTest {
     }
 
     @Test
-    void aValueThatFitsSeveralMessagesHasAWarningUnlessOneIsSelected() throws Exception {
+    void aValueThatFitsSeveralMessagesNeedsAName() throws Exception {
         ParsedSchema schema =
                 Protos.proto3("message Created { string id = 1; int32 n = 2; } message Deleted { string id = 1; }");
-        assertThat(schema.encode("{\"id\":\"7\"}", null, false).warning())
-                .contains("stored as Created, but could also be Deleted");
-        assertThat(schema.encode("{\"id\":\"7\"}", "Created", false).warning()).isEmpty();
-        assertThat(schema.encode("{\"id\":\"7\",\"n\":1}", null, false).warning())
-                .isEmpty();
+        assertThatThrownBy(() -> schema.encode("{\"id\":\"7\"}", null))
+                .hasMessageContaining("fits both Created and Deleted");
+        byte[] deleted = schema.encode("{\"id\":\"7\"}", "Deleted");
+        String named = Payloads.decode(schema, deleted);
+        assertThat(named).isEqualTo("{\"Deleted\":{\"id\":\"7\"}}");
+        assertThat(schema.encode(named, null)).isEqualTo(deleted);
+        assertThatThrownBy(() -> schema.encode(named, "Created")).hasMessageContaining("but Created is selected");
+        assertThat(Payloads.decode(schema, schema.encode("{\"id\":\"7\",\"n\":1}", null)))
+                .isEqualTo("{\"id\":\"7\",\"n\":1}");
         assertThatThrownBy(() -> schema.encode("{\"id\":\"7\"}", null, true)).hasMessageContaining("such as Created");
     }
 
@@ -144,8 +151,7 @@ final class ProtobufRoundTripTest {
     void theExactFormKeepsThePrecisionOfADecimal() throws Exception {
         ParsedSchema schema = Protos.parse(Protos.ORDER);
         byte[] payload = HexFormat.of().parseHex("0062070a010510261802");
-        assertThat(schema.encode(Payloads.decodeExact(schema, payload), null, true)
-                        .payload())
+        assertThat(schema.encode(Payloads.decodeExact(schema, payload), null, true))
                 .isEqualTo(payload);
     }
 }

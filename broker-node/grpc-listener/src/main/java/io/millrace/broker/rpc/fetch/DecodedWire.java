@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.millrace.protocol.Faults;
 import io.millrace.schemas.decode.Decoded;
 import io.millrace.schemas.decode.RecordDecoder;
+import io.millrace.schemas.format.ValueForm;
 import io.millrace.v1.DecodeRequest;
 import io.millrace.v1.DecodeResponse;
 import io.millrace.v1.DecodedData;
@@ -50,11 +51,12 @@ public final class DecodedWire {
                     "", "A request can decode at most " + MAX_RECORDS + " records. Send several requests.");
         }
         DecodeResponse.Builder response = DecodeResponse.newBuilder().setExact(request.getExact());
+        ValueForm form = request.getExact() ? ValueForm.EXACT : ValueForm.READABLE;
         for (DecodeRequest.Record record : request.getRecordsList()) {
             DecodeResponse.Record.Builder result = response.addRecordsBuilder();
-            of(decoder.key(record.getKey().toByteArray(), request.getExact()), Integer.MAX_VALUE)
+            of(decoder.key(record.getKey().toByteArray(), form), Integer.MAX_VALUE)
                     .ifPresent(result::setKey);
-            of(decoder.value(record.getValue().toByteArray(), request.getExact()), Integer.MAX_VALUE)
+            of(decoder.value(record.getValue().toByteArray(), form), Integer.MAX_VALUE)
                     .ifPresent(result::setValue);
             if (decoder.workBytes() >= RESPONSE_BYTES) {
                 break;

@@ -8,6 +8,7 @@ import io.millrace.record.RecordContent;
 import io.millrace.record.RecordHeader;
 import io.millrace.schemas.decode.Decoded;
 import io.millrace.schemas.decode.RecordDecoder;
+import io.millrace.schemas.format.ValueForm;
 import io.millrace.v1.FieldFilter;
 import io.millrace.v1.SearchRequest;
 import io.millrace.v1.UnparsedRecords;
@@ -110,7 +111,7 @@ public final class SearchFilter {
         }
         Decoded decoded = key.isText() ? decoder.key(bytes) : null;
         byte[] json = json(decoded);
-        return json == null ? noteProblem(decoded) : key.matchesJson(json);
+        return json == null ? noteProblem(decoded) : key.matchesJson(json) || matchesBare(key, bare(decoded, bytes));
     }
 
     private boolean mayContain(RecordContent record, TextPattern text) {
@@ -128,6 +129,8 @@ public final class SearchFilter {
         Decoded decodedValue = decoder.value(valueBytes);
         return text.occursIn(json(decodedKey))
                 || text.occursIn(json(decodedValue))
+                || text.occursIn(bare(decodedKey, keyBytes))
+                || text.occursIn(bare(decodedValue, valueBytes))
                 || noteProblem(decodedValue)
                 || noteProblem(decodedKey);
     }
@@ -138,6 +141,7 @@ public final class SearchFilter {
         }
         Decoded decoded = decoder.value(value);
         byte[] json = json(decoded);
+        byte[] bare = bare(decoded, value);
         boolean mayMatch = true;
         for (int i = 0; i < fields.size(); i++) {
             FieldFilter filter = request.getFields(i);
@@ -145,7 +149,8 @@ public final class SearchFilter {
             if (!mayMatch && pathsFound.getOrDefault(filter.getPath(), false)) {
                 continue;
             }
-            FieldPattern.Result result = withType(fields.get(i).test(json == null ? value : json), filter, decoded);
+            FieldPattern.Result result =
+                    withType(test(fields.get(i), json == null ? value : json, bare), filter, decoded);
             if (result != FieldPattern.Result.NOT_JSON) {
                 pathsFound.merge(filter.getPath(), result != FieldPattern.Result.ABSENT, Boolean::logicalOr);
                 mayMatch &= result == FieldPattern.Result.MATCH;
@@ -154,6 +159,24 @@ public final class SearchFilter {
             }
         }
         return mayMatch;
+    }
+
+    private static boolean matchesBare(KeyPattern key, byte @Nullable [] bare) {
+        return bare != null && key.matchesJson(bare);
+    }
+
+    /** Returns the JSON without the names of branches and messages, or null if it has none. A filter may match either. */
+    private byte @Nullable [] bare(@Nullable Decoded decoded, byte @Nullable [] data) {
+        return decoded != null && decoded.hasNames() ? json(decoder.value(data, ValueForm.BARE)) : null;
+    }
+
+    private static FieldPattern.Result test(FieldPattern field, byte[] json, byte @Nullable [] bare) {
+        FieldPattern.Result result = field.test(json);
+        if (bare == null || result == FieldPattern.Result.MATCH) {
+            return result;
+        }
+        FieldPattern.Result other = field.test(bare);
+        return other == FieldPattern.Result.MATCH || other == FieldPattern.Result.MISMATCH ? other : result;
     }
 
     /** The path {@code @type} also matches the type of a decoded value, with or without its package. */

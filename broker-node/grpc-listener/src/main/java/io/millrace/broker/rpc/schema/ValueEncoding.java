@@ -43,18 +43,16 @@ record ValueEncoding(LongSupplier nanos) {
                     .build();
         }
         try {
-            ParsedSchema.Encoded encoded = schema.encode(
+            byte[] payload = schema.encode(
                     json.toStringUtf8(),
                     request.getMessage().isEmpty() ? null : request.getMessage(),
                     request.getExact());
-            byte[] payload = encoded.payload();
             ByteBuffer value = ByteBuffer.allocate(1 + Integer.BYTES + payload.length)
                     .put((byte) 0)
                     .putInt(request.getId())
                     .put(payload);
             return EncodedValue.newBuilder()
                     .setEncoded(ByteString.copyFrom(value.flip()))
-                    .setWarning(encoded.warning())
                     .build();
         } catch (InvalidDataException e) {
             return EncodedValue.newBuilder()
