@@ -257,9 +257,10 @@ data-directory: /var/lib/millrace
 # other topics get 4.
 #defaults.partitions: auto
 
-# How a new topic maps keys to partitions by default. With ranges, each partition owns a range of key hashes.
-# modulo is the partitioning of the Kafka Java producer. Topics created by Kafka clients always use modulo.
-#defaults.placement: ranges
+# How a new topic maps keys to partitions by default. modulo is the partitioning of the Kafka Java producer.
+# With ranges, each partition owns a range of key hashes, so added partitions move fewer keys. Topics created
+# by Kafka clients always use modulo.
+#defaults.placement: modulo
 
 # Timeout for requests that have no client deadline.
 #defaults.request-timeout: 30s

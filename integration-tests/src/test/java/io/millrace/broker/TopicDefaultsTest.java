@@ -1,5 +1,12 @@
 package io.millrace.broker;
 
+import org.apache.kafka.clients.producer.internals.BuiltInPartitioner;
+import io.millrace.v1.PublishResult;
+import io.millrace.v1.PublishRequest;
+import io.millrace.v1.DescribeTopicRequest;
+import io.millrace.v1.CreateQueueRequest;
+import io.millrace.v1.QueueServiceGrpc;
+import com.google.protobuf.ByteString;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
@@ -32,7 +39,7 @@ final class TopicDefaultsTest {
 
     @BeforeAll
     static void start(@TempDir Path directory) {
-        broker = TestBroker.start(directory, "defaults.placement=modulo");
+        broker = TestBroker.start(directory);
     }
 
     @AfterAll
@@ -54,6 +61,36 @@ final class TopicDefaultsTest {
                 .isEqualTo(Placement.RANGES);
         assertThat(placement("c", CreateTopicRequest.newBuilder().setBeside("b")))
                 .isEqualTo(Placement.RANGES);
+    }
+
+    @Test
+    void aTopicThatIsCreatedWithItsQueueHasTheDefaultPlacement() {
+        var unused = QueueServiceGrpc.newBlockingStub(broker.channel())
+                .createQueue(CreateQueueRequest.newBuilder()
+                        .setQueue("jobs")
+                        .setCreateTopic(true)
+                        .build());
+
+        assertThat(broker.admin()
+                        .describeTopic(DescribeTopicRequest.newBuilder()
+                                .setName("jobs")
+                                .build())
+                        .getTopic()
+                        .getPlacement())
+                .isEqualTo(Placement.MODULO);
+    }
+
+    @Test
+    void aKeyHasThePartitionThatKafkasProducerChooses() {
+        var unused = broker.createTopic("six", 6);
+        PublishRequest.Builder request = PublishRequest.newBuilder().setTopic("six");
+        IntStream.range(0, 60).forEach(i -> request.addRecordsBuilder().setKey(ByteString.copyFromUtf8("key " + i)));
+
+        assertThat(broker.produce().publish(request.build()).getResultsList())
+                .extracting(PublishResult::getPartition)
+                .isEqualTo(request.getRecordsList().stream()
+                        .map(one -> BuiltInPartitioner.partitionForKey(one.getKey().toByteArray(), 6))
+                        .toList());
     }
 
     @Test

@@ -26,11 +26,11 @@ class TopicCommandsTest {
     void namesModuloWhereKafkasProducersWouldPlaceKeysDifferently(Sandbox sandbox) {
         String six = sandbox.name("six");
         String four = sandbox.name("four");
-        assertThat(notes(sandbox, "topic create " + six + " -p 6 --placement modulo --validate-only"))
+        assertThat(notes(sandbox, "topic create " + six + " -p 6 --validate-only"))
                 .isEmpty();
-        assertThat(notes(sandbox, "topic create " + six + " -p 6")).contains("--placement modulo");
+        assertThat(notes(sandbox, "topic create " + six + " -p 6 --placement ranges")).contains("--placement modulo");
         assertThat(notes(sandbox, "topic alter " + six + " --partitions 8")).contains("--placement modulo");
-        assertThat(notes(sandbox, "topic create " + four + " -p 4")).isEmpty();
+        assertThat(notes(sandbox, "topic create " + four + " -p 4 --placement ranges")).isEmpty();
         assertThat(notes(sandbox, "topic alter " + four + " --partitions 8")).isEmpty();
     }
 }

@@ -13,8 +13,7 @@ final class PlacementNote {
         return topic.placement() != Placement.RANGES || isAsModulo(topic)
                 ? Optional.empty()
                 : Optional.of("note: Kafka producers and Millrace producers map the keys of this topic to different"
-                        + " partitions. If both will write to it, create it with --placement modulo, or with a"
-                        + " partition count that is a power of two.");
+                        + " partitions. If both will write to it, create it with --placement modulo.");
     }
 
     /** Equal ranges agree with modulo if their number is a power of two. */

@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
             "",
             "Examples:",
             "  millrace topic create flights --partitions 8",
-            "  millrace topic create orders --partitions 12 --placement modulo --if-not-exists",
+            "  millrace topic create orders --partitions 12 --if-not-exists",
             "  millrace topic create clicks --config timestamp.type=LogAppendTime --validate-only"
         })
 final class TopicCreateCommand extends ClientCommand {
@@ -49,7 +49,7 @@ final class TopicCreateCommand extends ClientCommand {
             paramLabel = "STRATEGY",
             description = "How keys are mapped to partitions: ${COMPLETION-CANDIDATES}. With client, the producer"
                     + " chooses the partition of each record. Default: the broker's defaults.placement"
-                    + " (ranges, unless configured).")
+                    + " (modulo, unless configured).")
     private @Nullable Placement placement;
 
     @Option(

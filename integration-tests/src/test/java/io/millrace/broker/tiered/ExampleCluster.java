@@ -1,5 +1,6 @@
 package io.millrace.broker.tiered;
 
+import io.millrace.client.Placement;
 import static io.millrace.broker.fixture.TextRecords.committed;
 import static io.millrace.broker.fixture.TextRecords.record;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -84,7 +85,7 @@ final class ExampleCluster {
     }
 
     private static void addTopics(MillraceClient client) {
-        client.admin().createTopic(NewTopic.of("orders", 2).configuredBy(Map.of("retention.millis", "3600000")));
+        client.admin().createTopic(NewTopic.of("orders", 2).placedBy(Placement.RANGES).configuredBy(Map.of("retention.millis", "3600000")));
         client.admin().addPartitions("orders", 3);
         client.admin().createTopic(NewTopic.beside("orders", "invoices"));
         client.admin().createTopic(NewTopic.of("ledger", 1));

@@ -1,5 +1,6 @@
 package io.millrace.it.site;
 
+import io.millrace.client.Placement;
 import static io.millrace.it.site.Site.await;
 import static io.millrace.it.site.Site.text;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -180,7 +181,7 @@ class TwoSitesIT {
     @Test
     @Nightly
     void aFailoverReportsEveryMissingRecordAndTheOldSiteKeepsThem() {
-        east.admin().createTopic(NewTopic.of(TOPIC, 2));
+        east.admin().createTopic(NewTopic.of(TOPIC, 2).placedBy(Placement.RANGES));
         east.admin().addPartitions(TOPIC, 3);
         east.write(TOPIC, values("copied"));
         west.mirrors().create(east.everything());

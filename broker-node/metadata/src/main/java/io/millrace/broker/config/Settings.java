@@ -299,10 +299,10 @@ public final class Settings {
     public static final Setting<DefaultPlacement> DEFAULT_PLACEMENT = Setting.choice(
             "defaults.placement",
             DefaultPlacement.class,
-            "ranges",
-            "How a new topic maps keys to partitions by default. With ranges, each partition owns a range of"
-                    + " key hashes. modulo is the partitioning of the Kafka Java producer. Topics created by Kafka"
-                    + " clients always use modulo.");
+            "modulo",
+            "How a new topic maps keys to partitions by default. modulo is the partitioning of the Kafka Java"
+                    + " producer. With ranges, each partition owns a range of key hashes, so added partitions move"
+                    + " fewer keys. Topics created by Kafka clients always use modulo.");
     public static final Setting<Duration> REQUEST_TIMEOUT = Setting.duration(
             "defaults.request-timeout",
             Duration.ofMillis(100),

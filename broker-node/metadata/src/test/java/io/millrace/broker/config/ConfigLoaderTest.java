@@ -131,11 +131,11 @@ final class ConfigLoaderTest {
     @Test
     void readsBooleansAndEnumsInAnyCase() {
         BrokerConfig config = loader().set("kafka.auto-create-topics= FALSE ")
-                .set("defaults.placement=Modulo")
+                .set("defaults.placement=Ranges")
                 .set("security=brokers")
                 .load();
         assertThat(config.kafka().createsTopics()).isFalse();
-        assertThat(config.defaults().isPlacedByModulo()).isTrue();
+        assertThat(config.defaults().isPlacedByModulo()).isFalse();
         assertThat(config.tls().security()).isEqualTo(Security.BROKERS);
     }
 

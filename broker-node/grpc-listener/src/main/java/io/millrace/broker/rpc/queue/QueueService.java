@@ -12,7 +12,6 @@ import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.forward.queue.OperatorRequests;
 import io.millrace.broker.forward.queue.QueueRouter;
 import io.millrace.broker.manage.Messaging;
-import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Numbers;
@@ -160,7 +159,7 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
                             caller, name, request.getTopic(), request.getFromStart(), settings, deadlines.ofCall()));
         }
         Topics.Request topic = new Topics.Request(
-                request.getTopic().isEmpty() ? name : request.getTopic(), 1, 0, Placement.RANGES, Map.of(), "");
+                request.getTopic().isEmpty() ? name : request.getTopic(), 1, 0, null, Map.of(), "");
         return queues.declares().declare(caller, topic, name, settings);
     }
 
