@@ -38,8 +38,8 @@ export const call = (method, request = {}, headers = {}, url = base) =>
       body: JSON.stringify(request),
     });
     const answer = await response.json();
-    // A response with status 200 can have an error for each record or partition.
-    const errors = response.ok ? (answer.results ?? []).flatMap(({ error }) => error ?? []) : [answer.error];
+    // A response can have an error for each record or partition.
+    const errors = answer.error && !response.ok ? [answer.error] : (answer.results ?? []).flatMap(({ error }) => error ?? []);
     // Shards of a young cluster change their leaders.
     const canRetry = errors.every((error) => error?.retryable);
     assert.ok(canRetry, `${method}: ${JSON.stringify(answer)}`);

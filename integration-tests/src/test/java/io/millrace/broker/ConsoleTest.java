@@ -114,11 +114,27 @@ class ConsoleTest {
     }
 
     @Test
+    void theStatusIsThatOfTheFirstPartThatHasFailed() throws Exception {
+        HttpResponse<String> published = call(
+                "ProduceService/Publish", "{\"topic\":\"letters\",\"records\":[{\"partition\":2},{\"partition\":3}]}");
+        HttpResponse<String> listed = call(
+                "FetchService/ListOffsets", "{\"queries\":[{\"topic\":\"letters\",\"partition\":3}]}");
+
+        assertThat(published.statusCode()).isEqualTo(400);
+        JsonNode results = JSON.readTree(published.body()).get("results");
+        assertThat(results.get(0).has("error")).isFalse();
+        assertThat(results.get(1).at("/error/code").asText()).isEqualTo("UNKNOWN_PARTITION");
+        assertThat(listed.statusCode()).isEqualTo(400);
+        assertThat(JSON.readTree(listed.body()).at("/answers/0").has("error")).isTrue();
+    }
+
+    @Test
     void publishesAndReadsRecords() throws Exception {
         String record = "{\"partition\":1,\"key\":\"" + base64("k") + "\",\"value\":\"" + base64("<b>v</b>") + "\"}";
         HttpResponse<String> stored = call(
                 "ProduceService/Publish",
                 "{\"topic\":\"letters\",\"records\":[" + String.join(",", List.of(record, record, record)) + "]}");
+        assertThat(stored.statusCode()).isEqualTo(200);
         assertThat(JSON.readTree(stored.body()).get("results")).hasSize(3);
 
         HttpResponse<String> read = call(

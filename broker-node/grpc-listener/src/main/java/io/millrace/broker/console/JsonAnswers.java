@@ -1,5 +1,9 @@
 package io.millrace.broker.console;
 
+import org.jspecify.annotations.Nullable;
+import io.millrace.v1.SkippedDefinition;
+import io.millrace.v1.EncodedValue;
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.common.base.Splitter;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
@@ -113,6 +117,33 @@ final class JsonAnswers {
     /** Answers a request with an error, and the HTTP status of its code. */
     static void refuse(HttpCall call, ErrorDetail error) {
         call.answer(status(error.getCode()), TYPE, printError(error));
+    }
+
+    /** Returns the HTTP status of a unary response: that of the first part that has failed, or else 200. */
+    static int status(Message response) {
+        for (FieldDescriptor field : response.getDescriptorForType().getFields()) {
+            if (field.isRepeated() && field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
+                for (Object part : (List<?>) response.getField(field)) {
+                    ErrorCode code = failure((Message) part);
+                    if (code != null) {
+                        return status(code);
+                    }
+                }
+            }
+        }
+        return 200;
+    }
+
+    /** Returns why a part of a request has failed, or null if it has not. */
+    private static @Nullable ErrorCode failure(Message part) {
+        if ((part instanceof EncodedValue value && value.hasError())
+                || (part instanceof SkippedDefinition skipped && skipped.getFailure())) {
+            return ErrorCode.INVALID_REQUEST;
+        }
+        FieldDescriptor error = part.getDescriptorForType().findFieldByName("error");
+        return error != null && part.getField(error) instanceof ErrorDetail detail && part.hasField(error)
+                ? detail.getCode()
+                : null;
     }
 
     private static int status(ErrorCode code) {

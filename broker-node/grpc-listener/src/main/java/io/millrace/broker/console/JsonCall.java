@@ -135,23 +135,23 @@ final class JsonCall extends ClientCall.Listener<byte[]> {
         if (method.isStream()) {
             shared.sessions().requireValid(caller);
         }
-        ByteString json = print(response);
+        Message message = parse(response);
+        ByteString json = response.length > LARGE_BYTES ? JsonAnswers.printLarge(message) : JsonAnswers.print(message);
         grant.settle(json.size());
         grant.awaitClient(why -> exchange.abort());
         if (!method.isStream()) {
             isBegun = true;
-            return exchange.answerGranted(200, JsonAnswers.TYPE, json);
+            return exchange.answerGranted(JsonAnswers.status(message), JsonAnswers.TYPE, json);
         }
         beginStream();
         return exchange.write(json.concat(NEWLINE));
     }
 
-    private ByteString print(byte[] response) {
+    private Message parse(byte[] response) {
         CodedInputStream input = UnsafeByteOperations.unsafeWrap(response).newCodedInput();
         input.enableAliasing(true);
         try {
-            Message message = method.response().getParserForType().parseFrom(input);
-            return response.length > LARGE_BYTES ? JsonAnswers.printLarge(message) : JsonAnswers.print(message);
+            return method.response().getParserForType().parseFrom(input);
         } catch (InvalidProtocolBufferException e) {
             throw new UncheckedIOException(e);
         }

@@ -47,6 +47,15 @@ async function errorOf(method, response) {
   }
 }
 
+/**
+ * A response has an error status even if only one of its parts has failed. The caller checks those parts.
+ * @type {(response: Response) => Promise<boolean>}
+ */
+async function hasParts(response) {
+  const body = await response.clone().json().catch(() => undefined);
+  return ['results', 'answers', 'partitions', 'skipped'].some((name) => Array.isArray(body?.[name]));
+}
+
 /** @type {(method: Method, request: unknown, options: Options) => Promise<Response>} */
 async function send(method, request, { broker = -1, signal }) {
   // The login cookie counts only together with the second header, which other sites cannot send.
@@ -62,7 +71,7 @@ async function send(method, request, { broker = -1, signal }) {
     response = await attempt();
   }
   if (!response) throw noResponse(method);
-  if (!response.ok) throw await errorOf(method, response);
+  if (!response.ok && !(await hasParts(response))) throw await errorOf(method, response);
   return response;
 }
 
