@@ -20,14 +20,10 @@ const writing = new millrace.v1.ProduceService(address, insecure);
 const reading = new millrace.v1.FetchService(address, insecure);
 const positions = new millrace.v1.PositionService(address, insecure);
 
-// This client talks to one broker, which forwards what other brokers lead.
-const forward = new grpc.Metadata();
-forward.set('millrace-forward', 'true');
-
 function call(service, method, request) {
   const options = { deadline: Date.now() + 30_000 };
   return new Promise((resolve, reject) => {
-    service[method](request, forward, options, (error, answer) => (error ? reject(error) : resolve(answer)));
+    service[method](request, options, (error, answer) => (error ? reject(error) : resolve(answer)));
   });
 }
 
@@ -62,14 +58,14 @@ async function publish(topic, records) {
 
 /** All records of a topic, up to its present end. */
 async function* readAll(topic) {
-  for await (const message of reading.subscribe({ topic, from: { start: true }, stopAtEnd: true }, forward)) {
+  for await (const message of reading.subscribe({ topic, from: { start: true }, stopAtEnd: true })) {
     yield* message.records;
   }
 }
 
 /** Reads for a group, up to the present end or until `handle` returns false, and commits what was handled. */
 async function read(topic, group, handle) {
-  const stream = reading.subscribe({ topic, group, stopAtEnd: true }, forward);
+  const stream = reading.subscribe({ topic, group, stopAtEnd: true });
   stream.on('error', () => {}); // The loop below throws it; a stream that is cancelled has one more.
   try {
     for await (const message of stream) {
@@ -104,4 +100,4 @@ async function main() {
 }
 
 if (require.main === module) main().then(() => process.exit());
-module.exports = { address, admin, call, create, forward, producer, publish, read, reading, writing };
+module.exports = { address, admin, call, create, producer, publish, read, reading, writing };

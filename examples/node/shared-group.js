@@ -14,8 +14,6 @@ const { millrace } = grpc.loadPackageDefinition(
 const { UNAVAILABLE, DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED, UNKNOWN, UNIMPLEMENTED } = grpc.status;
 // Records can exceed gRPC's default of 4 MiB, and pings detect a broker that has vanished.
 const OPTIONS = { 'grpc.max_receive_message_length': -1, 'grpc.keepalive_time_ms': 20_000 };
-const forward = new grpc.Metadata();
-forward.set('millrace-forward', 'true');
 const COMMIT_ATTEMPTS = 100;
 
 // The program stops after the next response, so that no processed record stays uncommitted.
@@ -33,7 +31,7 @@ async function commit(positions, group, parts) {
   const call = promisify(positions.commit).bind(positions);
   for (let attempt = 1; parts.length > 0; attempt++) {
     if (attempt > 1) await pause(200);
-    const { results } = await call({ group, parts }, forward, { deadline: Date.now() + 30_000 });
+    const { results } = await call({ group, parts }, { deadline: Date.now() + 30_000 });
     for (const { error } of results) {
       if (error && (!error.retryable || attempt === COMMIT_ATTEMPTS)) {
         console.error(`rejoining after a failed commit: ${error.message}`);

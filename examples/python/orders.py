@@ -26,8 +26,6 @@ writing = produce_pb2_grpc.ProduceServiceStub(channel)
 reading = fetch_pb2_grpc.FetchServiceStub(channel)
 positions = group_pb2_grpc.PositionServiceStub(channel)
 
-# This client talks to one broker, which forwards what other brokers lead.
-FORWARD = [("millrace-forward", "true")]
 WORTH_A_RETRY = (
     grpc.StatusCode.UNAVAILABLE,
     grpc.StatusCode.DEADLINE_EXCEEDED,
@@ -39,7 +37,7 @@ WORTH_A_RETRY = (
 def create(topic: str) -> None:
     """Creates a topic, unless there is one."""
     try:
-        admin.CreateTopic(admin_pb2.CreateTopicRequest(name=topic, partitions=4), timeout=30, metadata=FORWARD)
+        admin.CreateTopic(admin_pb2.CreateTopicRequest(name=topic, partitions=4), timeout=30)
     except grpc.RpcError as error:
         if error.code() != grpc.StatusCode.ALREADY_EXISTS:
             raise
@@ -61,7 +59,7 @@ class Publisher:
         deadline = time.monotonic() + 120  # An oversized request also fails with RESOURCE_EXHAUSTED.
         while True:
             try:
-                results = writing.Publish(request, timeout=30, metadata=FORWARD).results
+                results = writing.Publish(request, timeout=30).results
                 failed = [result.error for result in results if result.HasField("error")]
                 if not failed:
                     return
@@ -77,18 +75,18 @@ def read_all(topic: str) -> Iterator:
     """All records of a topic, up to its present end."""
     start = {"from": fetch_pb2.StartPoint(start=True)}  # `from` is a word of the language.
     request = fetch_pb2.SubscribeRequest(topic=topic, stop_at_end=True, **start)
-    for message in reading.Subscribe(request, metadata=FORWARD):
+    for message in reading.Subscribe(request):
         yield from message.records
 
 
 def read(topic: str, group: str, handle: Callable[[list], bool]) -> None:
     """Reads for a group, up to the present end or until `handle` returns False, and commits what was handled."""
     request = fetch_pb2.SubscribeRequest(topic=topic, group=group, stop_at_end=True)
-    stream = reading.Subscribe(request, metadata=FORWARD)
+    stream = reading.Subscribe(request)
     for message in stream:
         go_on = handle(message.records)
         commit = group_pb2.CommitRequest(group=group, parts=message.positions)
-        for result in positions.Commit(commit, timeout=30, metadata=FORWARD).results:
+        for result in positions.Commit(commit, timeout=30).results:
             if result.HasField("error"):
                 raise RuntimeError(result.error.message)
         if not go_on:

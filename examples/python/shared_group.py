@@ -14,14 +14,13 @@ from millrace.v1 import fetch_pb2, fetch_pb2_grpc, group_pb2, group_pb2_grpc
 RETRIABLE = ("UNAVAILABLE", "DEADLINE_EXCEEDED", "RESOURCE_EXHAUSTED", "UNKNOWN")
 # Records can exceed gRPC's default of 4 MiB, and pings detect a broker that has vanished.
 OPTIONS = [("grpc.max_receive_message_length", -1), ("grpc.keepalive_time_ms", 20_000)]
-FORWARD = [("millrace-forward", "true")]
 COMMIT_ATTEMPTS = 100
 
 
 def commit(channel: grpc.Channel, request: group_pb2.CommitRequest) -> bool:
     """Retries the parts whose leader is changing, because the records of a failed commit are delivered again."""
     for attempt in itertools.count(1):
-        results = group_pb2_grpc.PositionServiceStub(channel).Commit(request, timeout=30, metadata=FORWARD).results
+        results = group_pb2_grpc.PositionServiceStub(channel).Commit(request, timeout=30).results
         failed = [(part, result.error) for part, result in zip(request.parts, results, strict=True) if result.HasField("error")]
         if not failed:
             break

@@ -4,14 +4,14 @@
 
 const assert = require('node:assert');
 const { randomUUID } = require('node:crypto');
-const { admin, call, forward, producer, publish, read, reading, writing } = require('./orders.js');
+const { admin, call, producer, publish, read, reading, writing } = require('./orders.js');
 
 let sequence = 1_000_000; // Behind those of `publish`.
 
 /** The same as a stream: requests leave without waiting, and are stored and answered one after the other. Gives the number of answers. */
 function publishAll(topic, batches) {
   return new Promise((resolve, reject) => {
-    const stream = writing.publishStream(forward);
+    const stream = writing.publishStream();
     let answers = 0;
     stream.on('data', () => answers++);
     stream.on('error', reject); // The requests from number `answers` on may not be stored, or not wholly.
@@ -59,7 +59,7 @@ async function main() {
 
   let north = 0;
   const where = [{ key: 'region', values: [Buffer.from('north')] }];
-  const filtered = reading.subscribe({ topic, from: { start: true }, stopAtEnd: true, where, withoutValues: true }, forward);
+  const filtered = reading.subscribe({ topic, from: { start: true }, stopAtEnd: true, where, withoutValues: true });
   for await (const message of filtered) {
     assert(message.records.every((record) => record.headers[0].value.toString() === 'north' && !record.value));
     north += message.records.length;

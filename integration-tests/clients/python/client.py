@@ -8,12 +8,12 @@ import uuid
 
 from millrace.v1 import admin_pb2, common_pb2, fetch_pb2, produce_pb2
 
-from orders import FORWARD, Publisher, admin, read, reading, writing
+from orders import Publisher, admin, read, reading, writing
 
 
 def main() -> None:
     topic = f"orders-{uuid.uuid4()}"
-    admin.CreateTopic(admin_pb2.CreateTopicRequest(name=topic, partitions=4), timeout=30, metadata=FORWARD)
+    admin.CreateTopic(admin_pb2.CreateTopicRequest(name=topic, partitions=4), timeout=30)
 
     orders = [
         produce_pb2.PublishRecord(
@@ -29,7 +29,7 @@ def main() -> None:
         publisher.publish(topic, records)
     # As a stream, requests leave without waiting, and are stored and answered one after the other.
     requests = (publisher.request(topic, records) for records in batches[5:])
-    assert len(list(writing.PublishStream(requests, metadata=FORWARD))) == 5
+    assert len(list(writing.PublishStream(requests))) == 5
 
     seen: set[int] = set()
     last_of_key: dict[bytes, int] = {}
@@ -58,7 +58,6 @@ def main() -> None:
             where=[fetch_pb2.HeaderFilter(key="region", values=[b"north"])],
             without_values=True,
         ),
-        metadata=FORWARD,
     )
     for message in filtered:
         assert all(record.headers[0].value == b"north" and not record.value for record in message.records)

@@ -153,7 +153,7 @@ final class AddedPartitionsTest {
                         .setName(topic)
                         .setPartitions(2)
                         .setPlacement(placement)
-.setExplicitPlacement(true)
+                        .setExplicitPlacement(true)
                         .build());
         PublishRequest.Builder request =
                 PublishRequest.newBuilder().setTopic(topic).setProducer("importer");

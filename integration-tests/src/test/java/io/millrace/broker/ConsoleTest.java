@@ -117,8 +117,8 @@ class ConsoleTest {
     void theStatusIsThatOfTheFirstPartThatHasFailed() throws Exception {
         HttpResponse<String> published = call(
                 "ProduceService/Publish", "{\"topic\":\"letters\",\"records\":[{\"partition\":2},{\"partition\":3}]}");
-        HttpResponse<String> listed = call(
-                "FetchService/ListOffsets", "{\"queries\":[{\"topic\":\"letters\",\"partition\":3}]}");
+        HttpResponse<String> listed =
+                call("FetchService/ListOffsets", "{\"queries\":[{\"topic\":\"letters\",\"partition\":3}]}");
 
         assertThat(published.statusCode()).isEqualTo(400);
         JsonNode results = JSON.readTree(published.body()).get("results");

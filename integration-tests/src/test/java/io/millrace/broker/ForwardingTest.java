@@ -29,6 +29,7 @@ import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
 import io.millrace.v1.FetchResult;
 import io.millrace.v1.FetchServiceGrpc;
+import io.millrace.v1.FetchSessionStep;
 import io.millrace.v1.ListOffsetsRequest;
 import io.millrace.v1.OffsetAnswer;
 import io.millrace.v1.OffsetQuery;
@@ -53,6 +54,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -174,6 +176,7 @@ final class ForwardingTest {
         publishes(cluster.broker(3), cluster.broker(1));
         subscribes(cluster.broker(1));
         assertThat(leaders).containsValue(1);
+        redirectsASessionAndARack(cluster.broker(1), leaders);
         for (int id : cluster.ids()) {
             Counters before = earlier.get(id - 1);
             Counters after = Counters.of(cluster.broker(id));
@@ -183,6 +186,22 @@ final class ForwardingTest {
         }
         appendsOnConditions(cluster.broker(2));
         transforms(cluster.broker(3));
+    }
+
+    private static void redirectsASessionAndARack(TestBroker broker, Map<Integer, Integer> leaders) {
+        FetchRequest.Builder session = ask("t", new long[PARTITIONS], 0).toBuilder();
+        session.setSession(FetchSessionStep.SESSION_OPEN)
+                .getPartsBuilderList()
+                .forEach(part -> part.setSlot(part.getPartition()));
+        FetchRequest.Builder rack =
+                ask("t", new long[PARTITIONS], 0).toBuilder().setRack("elsewhere");
+        for (FetchRequest.Builder request : List.of(session, rack)) {
+            try (TestCall<FetchRequest, FetchResponse> reader = fetch(broker)) {
+                assertThat(reader.send(request.build()).getResultsList())
+                        .filteredOn(result -> result.getError().getCode() == ErrorCode.NOT_LEADER)
+                        .hasSize(PARTITIONS - Collections.frequency(leaders.values(), broker.id()));
+            }
+        }
     }
 
     @Test

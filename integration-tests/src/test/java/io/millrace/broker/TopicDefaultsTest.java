@@ -1,23 +1,22 @@
 package io.millrace.broker;
 
-import org.apache.kafka.clients.producer.internals.BuiltInPartitioner;
-import io.millrace.v1.PublishResult;
-import io.millrace.v1.PublishRequest;
-import io.millrace.v1.DescribeTopicRequest;
-import io.millrace.v1.CreateQueueRequest;
-import io.millrace.v1.QueueServiceGrpc;
-import com.google.protobuf.ByteString;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.millrace.broker.config.ConfigException;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.AlterTopicConfigRequest;
+import io.millrace.v1.CreateQueueRequest;
 import io.millrace.v1.CreateTopicRequest;
+import io.millrace.v1.DescribeTopicRequest;
 import io.millrace.v1.PartitionStart;
 import io.millrace.v1.Placement;
+import io.millrace.v1.PublishRequest;
+import io.millrace.v1.PublishResult;
+import io.millrace.v1.QueueServiceGrpc;
 import io.millrace.v1.ReadHistoryRequest;
 import io.millrace.v1.TrimTopicRequest;
 import java.nio.file.Path;
@@ -26,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.apache.kafka.clients.producer.internals.BuiltInPartitioner;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -89,7 +89,8 @@ final class TopicDefaultsTest {
         assertThat(broker.produce().publish(request.build()).getResultsList())
                 .extracting(PublishResult::getPartition)
                 .isEqualTo(request.getRecordsList().stream()
-                        .map(one -> BuiltInPartitioner.partitionForKey(one.getKey().toByteArray(), 6))
+                        .map(one ->
+                                BuiltInPartitioner.partitionForKey(one.getKey().toByteArray(), 6))
                         .toList());
     }
 

@@ -28,9 +28,11 @@ class TopicCommandsTest {
         String four = sandbox.name("four");
         assertThat(notes(sandbox, "topic create " + six + " -p 6 --validate-only"))
                 .isEmpty();
-        assertThat(notes(sandbox, "topic create " + six + " -p 6 --placement ranges")).contains("--placement modulo");
+        assertThat(notes(sandbox, "topic create " + six + " -p 6 --placement ranges"))
+                .contains("--placement modulo");
         assertThat(notes(sandbox, "topic alter " + six + " --partitions 8")).contains("--placement modulo");
-        assertThat(notes(sandbox, "topic create " + four + " -p 4 --placement ranges")).isEmpty();
+        assertThat(notes(sandbox, "topic create " + four + " -p 4 --placement ranges"))
+                .isEmpty();
         assertThat(notes(sandbox, "topic alter " + four + " --partitions 8")).isEmpty();
     }
 }

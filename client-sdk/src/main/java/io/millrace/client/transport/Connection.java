@@ -64,7 +64,7 @@ public final class Connection {
             Metadata.Key.of("millrace-namespace", Metadata.ASCII_STRING_MARSHALLER);
 
     /**
-     * Header "true": the broker forwards requests for shards that another broker leads, instead of returning that
+     * Header "true": the broker forwards requests for shards that another broker leads. With "false", it returns that
      * leader.
      */
     static final Metadata.Key<String> FORWARD = Metadata.Key.of("millrace-forward", Metadata.ASCII_STRING_MARSHALLER);
@@ -117,9 +117,7 @@ public final class Connection {
             headers.put(PROTOCOL, VERSION_WITH_NAMESPACES);
             headers.put(NAMESPACE, settings.namespace());
         }
-        if (settings.forward()) {
-            headers.put(FORWARD, "true");
-        }
+        headers.put(FORWARD, Boolean.toString(settings.forward()));
         this.channel = ClientInterceptors.intercept(managed, MetadataUtils.newAttachHeadersInterceptor(headers), login);
     }
 

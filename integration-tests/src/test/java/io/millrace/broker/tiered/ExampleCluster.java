@@ -1,6 +1,5 @@
 package io.millrace.broker.tiered;
 
-import io.millrace.client.Placement;
 import static io.millrace.broker.fixture.TextRecords.committed;
 import static io.millrace.broker.fixture.TextRecords.record;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -20,6 +19,7 @@ import io.millrace.client.GroupScope;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
 import io.millrace.client.PartitionDescription;
+import io.millrace.client.Placement;
 import io.millrace.client.PoisonException;
 import io.millrace.client.Producer;
 import io.millrace.client.QueueDescription;
@@ -85,7 +85,10 @@ final class ExampleCluster {
     }
 
     private static void addTopics(MillraceClient client) {
-        client.admin().createTopic(NewTopic.of("orders", 2).placedBy(Placement.RANGES).configuredBy(Map.of("retention.millis", "3600000")));
+        client.admin()
+                .createTopic(NewTopic.of("orders", 2)
+                        .placedBy(Placement.RANGES)
+                        .configuredBy(Map.of("retention.millis", "3600000")));
         client.admin().addPartitions("orders", 3);
         client.admin().createTopic(NewTopic.beside("orders", "invoices"));
         client.admin().createTopic(NewTopic.of("ledger", 1));

@@ -1,6 +1,5 @@
 package io.millrace.it.site;
 
-import io.millrace.client.Placement;
 import static io.millrace.it.site.Site.await;
 import static io.millrace.it.site.Site.text;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -17,6 +16,7 @@ import io.millrace.client.MirrorTopic;
 import io.millrace.client.MirrorTopic.State;
 import io.millrace.client.NewTopic;
 import io.millrace.client.PartitionDescription;
+import io.millrace.client.Placement;
 import io.millrace.client.PoisonException;
 import io.millrace.client.QueueDescription;
 import io.millrace.client.QueueMessage;

@@ -1,11 +1,8 @@
 package io.millrace.broker.console;
 
-import org.jspecify.annotations.Nullable;
-import io.millrace.v1.SkippedDefinition;
-import io.millrace.v1.EncodedValue;
-import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.common.base.Splitter;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageOrBuilder;
 import com.google.protobuf.UnsafeByteOperations;
@@ -13,8 +10,10 @@ import com.google.protobuf.util.JsonFormat;
 import io.millrace.broker.http.HttpCall;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultCodec;
+import io.millrace.v1.EncodedValue;
 import io.millrace.v1.ErrorCode;
 import io.millrace.v1.ErrorDetail;
+import io.millrace.v1.SkippedDefinition;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.OutputStreamWriter;
@@ -27,6 +26,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Queue;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /** Prints responses and errors in protobuf's JSON mapping. */
 final class JsonAnswers {

@@ -8,13 +8,12 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.error.Fault;
-import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.regex.Pattern;
 
 /**
- * Detects calls of clients that can reach only this broker: their metadata {@code millrace-forward} is "true". Thread
- * safe.
+ * Marks the calls that this broker forwards to the leaders. These are all calls of clients, unless their metadata
+ * {@code millrace-forward} is "false". A call that another broker has forwarded is not forwarded again. Thread safe.
  */
 public final class ForwardMark implements ServerInterceptor {
     static final Metadata.Key<String> HEADER = Metadata.Key.of("millrace-forward", Metadata.ASCII_STRING_MARSHALLER);
@@ -23,8 +22,13 @@ public final class ForwardMark implements ServerInterceptor {
             Metadata.Key.of("millrace-broker", Metadata.ASCII_STRING_MARSHALLER);
     private static final Pattern BROKER_ID = Pattern.compile("[0-9]{1,9}");
 
-    /** Set on such a call: the broker that its metadata {@code millrace-broker} names. */
-    private static final Context.Key<OptionalInt> KEY = Context.key("millrace-forward");
+    /**
+     * @param isRequested whether the client has sent the metadata, as one does that can reach only this broker
+     * @param broker the one that the metadata {@code millrace-broker} names
+     */
+    private record Mark(boolean isRequested, OptionalInt broker) {}
+
+    private static final Context.Key<Mark> KEY = Context.key("millrace-forward");
 
     private static final Context.Key<Boolean> RELAYED = Context.keyWithDefault("millrace-relayed", false);
 
@@ -40,7 +44,8 @@ public final class ForwardMark implements ServerInterceptor {
         if (headers.containsKey(Forwarding.RELAYED)) {
             return Contexts.interceptCall(Context.current().withValue(RELAYED, true), call, headers, next);
         }
-        if (!"true".equals(headers.get(HEADER))) {
+        String wanted = headers.get(HEADER);
+        if (wanted == null ? headers.containsKey(Forwarding.CHARGED) : wanted.equalsIgnoreCase("false")) {
             return next.startCall(call, headers);
         }
         String id = headers.get(BROKER);
@@ -50,17 +55,24 @@ public final class ForwardMark implements ServerInterceptor {
             return new ServerCall.Listener<>() {};
         }
         OptionalInt broker = id == null ? OptionalInt.empty() : OptionalInt.of(Integer.parseInt(id));
-        return Contexts.interceptCall(Context.current().withValue(KEY, broker), call, headers, next);
+        Mark mark = new Mark(wanted != null, broker);
+        return Contexts.interceptCall(Context.current().withValue(KEY, mark), call, headers, next);
     }
 
-    /** Runs the handler of the current call as if its client had sent that metadata. */
+    /** Runs the handler of the current call with forwarding, whatever its client has sent. */
     public static void runMarked(Runnable handler) {
-        Context.current().withValue(KEY, OptionalInt.empty()).run(handler);
+        Context.current().withValue(KEY, new Mark(true, OptionalInt.empty())).run(handler);
     }
 
-    /** Whether the call whose handler runs on this thread is such a call. */
+    /** Whether the call whose handler runs on this thread is forwarded. */
     public static boolean isOnCurrentCall() {
         return KEY.get() != null;
+    }
+
+    /** Whether the client of the current call has requested forwarding, rather than received it by default. */
+    public static boolean isRequested() {
+        Mark mark = KEY.get();
+        return mark != null && mark.isRequested();
     }
 
     /** Whether another broker has forwarded the current unary call, so that it must not be forwarded again. */
@@ -70,6 +82,7 @@ public final class ForwardMark implements ServerInterceptor {
 
     /** Returns the broker to which that call is to be forwarded, if the client names one. */
     public static OptionalInt brokerOfCurrentCall() {
-        return Objects.requireNonNullElse(KEY.get(), OptionalInt.empty());
+        Mark mark = KEY.get();
+        return mark == null ? OptionalInt.empty() : mark.broker();
     }
 }

@@ -15,6 +15,7 @@ import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.FetchReply;
+import io.millrace.broker.rpc.call.ForwardMark;
 import io.millrace.broker.rpc.call.WireBytes;
 import io.millrace.protocol.Faults;
 import io.millrace.replication.Isolation;
@@ -61,7 +62,7 @@ record Readings(
             if (request.getSession() == FetchSessionStep.SESSION_UPDATE) {
                 return update(request, query);
             }
-            if (others != null) {
+            if (others != null && !followsRedirects(request)) {
                 return others.reading(
                         request.toBuilder().clearSession().clearRack().build(),
                         maxBytes(request),
@@ -74,6 +75,16 @@ record Readings(
             PendingFetch fetch = fetches.open(Callers.current(), query);
             return new LocalReading(fetch, fetches.hasSession(), false);
         });
+    }
+
+    /**
+     * A session and a rack have no effect on a forwarded request. So a request with either is forwarded only if its
+     * client has requested that.
+     */
+    private static boolean followsRedirects(FetchRequest request) {
+        return (request.getSession() == FetchSessionStep.SESSION_OPEN
+                        || !request.getRack().isEmpty())
+                && !ForwardMark.isRequested();
     }
 
     /** As {@link Reading#read}. */

@@ -135,7 +135,7 @@ record SubscribeStart(
     static Fault explained(Fault fault) {
         String message = fault.message();
         if (fault.detail() instanceof Fault.Leader) {
-            message += " To subscribe at any broker, send the metadata 'millrace-forward: true'.";
+            message += " To subscribe at any broker, omit the metadata 'millrace-forward: false'.";
         } else if (fault.detail() instanceof Fault.OffsetRange) {
             message = fault.resource() + ": " + message;
         }

@@ -158,8 +158,8 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
             return CompletableFuture.completedFuture(admin().create(
                             caller, name, request.getTopic(), request.getFromStart(), settings, deadlines.ofCall()));
         }
-        Topics.Request topic = new Topics.Request(
-                request.getTopic().isEmpty() ? name : request.getTopic(), 1, 0, null, Map.of(), "");
+        Topics.Request topic =
+                new Topics.Request(request.getTopic().isEmpty() ? name : request.getTopic(), 1, 0, null, Map.of(), "");
         return queues.declares().declare(caller, topic, name, settings);
     }
 
