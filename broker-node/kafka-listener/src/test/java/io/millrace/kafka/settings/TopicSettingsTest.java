@@ -68,7 +68,7 @@ class TopicSettingsTest {
         TopicChanges.Settings wanted = tiered.wanted(Map.of(name, value));
         Topic topic = topic(wanted.set(), wanted.foreign());
 
-        assertThat(configs.of(topic).asMap(Formats.NEWEST)).containsEntry(ours, inForce);
+        assertThat(configs.of(topic).asMap()).containsEntry(ours, inForce);
         assertThat(Objects.requireNonNull(tiered.shown(topic).get(name)).value())
                 .isEqualTo(value);
         assertThat(topicWith("local.retention.ms", "5000").config()).isEmpty();
@@ -95,7 +95,7 @@ class TopicSettingsTest {
     })
     void aValueReadsBackAsItWasSetAndTheNearestOneIsInForce(String name, String value, String ours, String inForce) {
         Topic topic = topicWith(name, value);
-        assertThat(configs.of(topic).asMap(Formats.NEWEST)).containsEntry(ours, inForce);
+        assertThat(configs.of(topic).asMap()).containsEntry(ours, inForce);
         assertThat(shown(topic, name).value()).isEqualTo(value);
         assertThat(shown(topic, name).isSet()).isTrue();
     }
@@ -202,9 +202,6 @@ class TopicSettingsTest {
         assertThat(new TopicSettings(configs, 2, false, Formats.THIRD).shown(topic))
                 .doesNotContainKey("offload");
         assertThat(settings.shown(topic)).containsKey("offload");
-        assertThat(configs.of(topic).asMap(Formats.SECOND))
-                .containsKey("backup")
-                .doesNotContainKey("offload");
-        assertThat(configs.of(topic).asMap(Formats.FOURTH)).containsKey("offload");
+        assertThat(configs.of(topic).asMap()).containsKey("offload");
     }
 }

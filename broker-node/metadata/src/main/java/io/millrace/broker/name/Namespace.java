@@ -38,11 +38,6 @@ public record Namespace(String name) implements Comparable<Namespace> {
         return equals(DEFAULT);
     }
 
-    /** Whether the name has one of the characters that need formats 4. */
-    public boolean hasSeparator() {
-        return name.chars().anyMatch(character -> "/:@".indexOf(character) >= 0);
-    }
-
     /** Returns why no namespace can have this name; null: one can. */
     public @Nullable Fault nameFault() {
         return LEGAL.matcher(name).matches()

@@ -40,11 +40,6 @@ public final class TopicName {
         return null;
     }
 
-    /** Whether a cluster with formats 1 or 2 can have a topic of this valid name. */
-    public static boolean isOldTopicName(String name) {
-        return !name.startsWith("__");
-    }
-
     /** Whether a name has only printable characters. Control characters could forge lines of a log. */
     private static boolean isFree(String name, int maxBytes) {
         int bytes = name.getBytes(StandardCharsets.UTF_8).length;

@@ -3,7 +3,6 @@ package io.millrace.broker.placement;
 import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.scale.ShardChanges;
 import io.millrace.broker.placement.MoveVerification.Obstacle;
@@ -401,8 +400,7 @@ public final class Reconciler {
     private boolean wasStandalone(Seen.Shard shard) {
         BrokerEntry broker = image.brokers().get(shard.leader().broker());
         Peer peer = broker == null ? null : broker.peer();
-        return image.formats() >= Formats.THIRD
-                && shard.voters().size() == 1
+        return shard.voters().size() == 1
                 && peer != null
                 && !shard.leaderAddress().equals(peer.host() + ":" + peer.raftPort());
     }

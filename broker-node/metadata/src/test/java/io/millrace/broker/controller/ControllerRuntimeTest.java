@@ -24,7 +24,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class ControllerRuntimeTest {
     @TempDir
@@ -58,7 +57,7 @@ class ControllerRuntimeTest {
 
     @Test
     void eachTermHasOneControllerWhichStopsBeforeTheNextStarts() {
-        try (ElectedMetadata metadata = new ElectedMetadata(directory, 1, Formats.THIRD)) {
+        try (ElectedMetadata metadata = new ElectedMetadata(directory, 1, Formats.NEWEST)) {
             ControllerRuntime<Recorded> runtime = runtime(metadata);
             Runnable task = runtime.task(controller -> events.add("work " + controller.term.number()));
 
@@ -84,7 +83,7 @@ class ControllerRuntimeTest {
 
     @Test
     void aFaultIsAFailureOnlyDuringTheTerm() {
-        try (ElectedMetadata metadata = new ElectedMetadata(directory, 1, Formats.THIRD);
+        try (ElectedMetadata metadata = new ElectedMetadata(directory, 1, Formats.NEWEST);
                 ControllerRuntime<Recorded> runtime = runtime(metadata)) {
             FaultException fault = Faults.unavailable("shard/1", "The shard has no leader.");
 
@@ -99,10 +98,9 @@ class ControllerRuntimeTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {Formats.FIRST, Formats.THIRD})
-    void aChangeIsShownWhenItReturnsAndIsRefusedInALaterTerm(int formats) {
-        try (ElectedMetadata metadata = new ElectedMetadata(directory, 2, formats);
+    @Test
+    void aChangeIsShownWhenItReturnsAndIsRefusedInALaterTerm() {
+        try (ElectedMetadata metadata = new ElectedMetadata(directory, 2, Formats.NEWEST);
                 ControllerRuntime<Recorded> runtime = runtime(metadata)) {
             BrokerEntries entries = runtime.require().term.metadata().brokers();
 
@@ -120,7 +118,7 @@ class ControllerRuntimeTest {
     @ParameterizedTest
     @EnumSource
     void changesThatWaitInTheQueueEndWithTheirTerm(Successor successor) {
-        try (ElectedMetadata metadata = new ElectedMetadata(directory, 1, Formats.THIRD)) {
+        try (ElectedMetadata metadata = new ElectedMetadata(directory, 1, Formats.NEWEST)) {
             var topics = List.of(ClusterImageTest.topic(1, "a", 1), ClusterImageTest.topic(2, "b", 1));
 
             metadata.assertWritesOnlyInItsTerm(
@@ -133,7 +131,7 @@ class ControllerRuntimeTest {
 
     @Test
     void aSnapshotIsNotTakenInALaterTerm() {
-        try (ElectedMetadata metadata = new ElectedMetadata(directory, 1, Formats.THIRD);
+        try (ElectedMetadata metadata = new ElectedMetadata(directory, 1, Formats.NEWEST);
                 ControllerRuntime<Recorded> runtime = runtime(metadata)) {
             var snapshot = runtime.require().term.scheduleSnapshot(1, () -> true);
 

@@ -7,6 +7,7 @@ import io.millrace.broker.access.ScramVerifier;
 import io.millrace.broker.access.Token;
 import io.millrace.broker.access.User;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
+import io.millrace.broker.metadata.image.Formats.Capability;
 import io.millrace.broker.metadata.quota.QuotaEntity;
 import io.millrace.error.ErrorCode;
 import java.util.Collection;
@@ -62,9 +63,6 @@ public final class AccessChanges {
         if (fault != null) {
             return refused("user/" + user.name(), fault);
         }
-        if (!user.fitsSecondFormats() && image.formats() < Formats.THIRD) {
-            return needsThirdFormats();
-        }
         if (!image.namespaces().contains(user.namespace())) {
             return new Outcome.Refused(user.namespace().unknown());
         }
@@ -81,7 +79,7 @@ public final class AccessChanges {
     }
 
     /**
-     * Removes a user with its tokens and its rules. From formats 3 on, what restricts its name stays: the DENY rules, the
+     * Removes a user with its tokens and its rules. What restricts its name stays: the DENY rules, the
      * revocation of certificates, and that it is disabled.
      */
     public static Outcome removeUser(ClusterImage image, String name) {
@@ -94,7 +92,7 @@ public final class AccessChanges {
             return refused("user/" + name, "This is the last administrator. Create another one first.");
         }
         AccessImage next = access.withoutUser(name);
-        if (image.formats() < Formats.THIRD) {
+        if (!image.has(Capability.DELETED_USERS)) {
             return changed(image, next);
         }
         DeletedUser deleted = DeletedUser.of(known);
@@ -145,9 +143,6 @@ public final class AccessChanges {
                     "",
                     "Login failed because the password has just changed. Log in with the new password.");
         }
-        if (!token.parent().isEmpty() && image.formats() < Formats.THIRD) {
-            return needsThirdFormats();
-        }
         if (!token.parent().isEmpty() && !access.tokens().containsKey(token.parent())) {
             return Outcome.refused(
                     ErrorCode.UNAUTHENTICATED,
@@ -185,9 +180,6 @@ public final class AccessChanges {
             if (fault != null) {
                 return refused("rules", fault);
             }
-            if (!rule.fitsSecondFormats() && image.formats() < Formats.THIRD) {
-                return needsThirdFormats();
-            }
             if (!image.namespaces().contains(rule.namespace())) {
                 return new Outcome.Refused(rule.namespace().unknown());
             }
@@ -224,16 +216,7 @@ public final class AccessChanges {
     }
 
     private static Outcome changed(ClusterImage image, AccessImage next) {
-        if (image.formats() < Formats.SECOND) {
-            return refused(
-                    "cluster",
-                    "Users, tokens and ACL rules require the cluster to use formats " + Formats.SECOND + ".");
-        }
         return Outcome.changed(image.withAccess(next));
-    }
-
-    private static Outcome needsThirdFormats() {
-        return refused("cluster", "This change requires the cluster to use formats " + Formats.THIRD + ".");
     }
 
     private static Outcome refused(String resource, String message) {

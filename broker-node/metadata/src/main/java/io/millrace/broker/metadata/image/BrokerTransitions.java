@@ -78,7 +78,7 @@ public final class BrokerTransitions {
 
     /**
      * Changes the state of a broker: between ACTIVE and DRAINING in both directions, and from DRAINING to REMOVED where
-     * no shard is to have a replica there. From formats 3 on, a removed broker can become ACTIVE again.
+     * no shard is to have a replica there. A removed broker can become ACTIVE again.
      */
     public static Outcome setState(ClusterImage image, int broker, BrokerEntry.State next) {
         BrokerEntry before = image.brokers().get(broker);
@@ -88,8 +88,7 @@ public final class BrokerTransitions {
         if (before.state() == next) {
             return new Outcome.Unchanged();
         }
-        if (before.state() == BrokerEntry.State.REMOVED
-                && (next != BrokerEntry.State.ACTIVE || image.formats() < Formats.THIRD)) {
+        if (before.state() == BrokerEntry.State.REMOVED && next != BrokerEntry.State.ACTIVE) {
             return Outcome.refused(
                     ErrorCode.INVALID_REQUEST, "broker/" + broker, "The broker was removed from the cluster.");
         }

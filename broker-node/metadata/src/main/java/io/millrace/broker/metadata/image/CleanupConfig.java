@@ -11,7 +11,7 @@ import java.util.Map;
  * @param rules for compaction
  */
 public record CleanupConfig(boolean deletes, boolean compacts, Compaction.Rules rules) {
-    /** The policy that neither deletes nor compacts. Formats 3. */
+    /** The policy that neither deletes nor compacts. */
     public static final String NONE = "none";
 
     private static final String DELETE = "delete";

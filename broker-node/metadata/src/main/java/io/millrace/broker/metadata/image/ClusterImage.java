@@ -38,8 +38,6 @@ import org.jspecify.annotations.Nullable;
  * @param slots coordination slot → shard; {@link #SLOTS} of them once formed
  * @param nextProducerId ids below it are assigned, for ever
  * @param formats that brokers may write: see {@link Formats}
- * @param access empty until the cluster has formats 2
- * @param namespaces only the default one, without stored exchanges, until the cluster has formats 2
  * @param links by name
  * @param recoveredMillis when the metadata last continued from a survivor, which may lack changes; 0: never
  */
@@ -278,7 +276,6 @@ public record ClusterImage(
 
     /** Sets limits, and removes those with an empty value: all or none. Idempotent. */
     public Outcome changeQuotas(Map<QuotaKey, OptionalLong> changes) {
-        Formats.require(Formats.THIRD, this, "A quota");
         Fault fault = QuotaRules.changeFault(quotas, changes, namespaces::contains);
         if (fault != null) {
             return new Outcome.Refused(fault);
@@ -306,12 +303,12 @@ public record ClusterImage(
 
     /**
      * Returns the lowest id that a new producer may get. Producers of other clusters keep their ids when they switch to
-     * this one, and their batches would pass as duplicates if an id were shared. So from formats 3 on, the random cluster
+     * this one, and their batches would pass as duplicates if an id were shared. So the random cluster
      * id selects one of 2^18 ranges of 2^34 ids. All are below 2^53, which JavaScript's numbers hold. After a restore, the
      * ids of the backup's cluster are excluded too. The rule is part of the storage format.
      */
     public long producerIdFloor() {
-        long range = clusterId == null || formats < Formats.THIRD
+        long range = clusterId == null || !has(Formats.Capability.PRODUCER_ID_RANGES)
                 ? 0
                 : 1 + (clusterId.getLeastSignificantBits() & ((1 << 18) - 1));
         return Math.max(range << 34, backups.restore().getProducerIdFloor());

@@ -114,9 +114,7 @@ public final class ExchangeChanges {
         if (!image.namespaces().contains(namespace)) {
             return new Outcome.Refused(namespace.unknown());
         }
-        return image.formats() < Formats.SECOND
-                ? refused("", "Exchanges require the cluster to use formats " + Formats.SECOND + ".")
-                : Outcome.changed(image.withNamespaces(image.namespaces().with(namespace, next)));
+        return Outcome.changed(image.withNamespaces(image.namespaces().with(namespace, next)));
     }
 
     /** Returns a sum over all namespaces. */

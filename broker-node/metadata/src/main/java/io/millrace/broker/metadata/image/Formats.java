@@ -32,8 +32,32 @@ public final class Formats {
         /** A partition stores how late its records are, and the highest timestamp that it has deleted. */
         TIME_ORDER(5),
 
-        /** The deletion of a user is remembered. */
-        DELETED_USERS(3);
+        /** The metadata commands that release 0.2 added, for users, namespaces, exchanges and declared queues. */
+        COMMANDS_OF_0_2(2),
+
+        /** The metadata commands and names that release 0.3 added, such as those for quotas, backups and mirrors. */
+        COMMANDS_OF_0_3(3),
+
+        /** The restrictions of a user stay after its deletion. */
+        DELETED_USERS(3),
+
+        /** Each cluster assigns producer ids from a range of its own. */
+        PRODUCER_ID_RANGES(3),
+
+        /** A new topic records which topic it is colocated with. */
+        AFFINITIES(3),
+
+        /** The metadata commands and names that release 0.4 added, such as those for policies and draining queues. */
+        COMMANDS_OF_0_4(4),
+
+        /** A topic takes no policies after the removal of its AMQP queue. */
+        POLICY_EXEMPTIONS(4),
+
+        /** When a topic becomes a mirror, the queues of its share groups become copies. */
+        COPIED_SHARE_GROUPS(4),
+
+        /** A restore records which objects of the cluster's own repository it uses. */
+        RESTORED_OWN_OBJECTS(4);
 
         private final int formats;
 

@@ -23,18 +23,6 @@ public final class NamespaceChanges {
         if (image.namespaces().contains(namespace)) {
             return new Outcome.Unchanged();
         }
-        if (image.formats() < Formats.SECOND) {
-            return refused(
-                    ErrorCode.UNSUPPORTED_VERSION,
-                    namespace,
-                    "Namespaces require the cluster to use formats " + Formats.SECOND + ".");
-        }
-        if (namespace.hasSeparator() && image.formats() < Formats.FOURTH) {
-            return refused(
-                    ErrorCode.INVALID_REQUEST,
-                    namespace,
-                    "A namespace name can contain '/', ':' or '@' once the upgrade is finalized. Run: millrace cluster finalize");
-        }
         if (image.namespaces().all().size() >= MAX_NAMESPACES) {
             return refused(
                     ErrorCode.INVALID_REQUEST,

@@ -31,7 +31,6 @@ public final class PolicyChanges {
 
     /** Returns what a command changes. */
     public static Outcome decide(ClusterImage image, PolicyCommand command) {
-        Formats.require(Formats.FOURTH, image, "The command");
         Namespace namespace = Namespace.ofStored(command.getNamespace());
         PolicySet before = image.policies(namespace);
         PolicySet after = switch (command.getCommandCase()) {

@@ -2,6 +2,7 @@ package io.millrace.broker.metadata.image;
 
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
+import io.millrace.broker.metadata.image.Formats.Capability;
 import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
 import java.util.HashMap;
@@ -63,12 +64,11 @@ public final class QueueChanges {
                     ? new Outcome.Unchanged() // a retry
                     : refused(ErrorCode.QUEUE_ALREADY_EXISTS, queue.name(), "A queue with this name already exists.");
         }
-        if (image.formats() < Formats.SECOND || topic.partitions() != 1 || queue.state() != QueueEntry.State.LIVE) {
+        if (topic.partitions() != 1 || queue.state() != QueueEntry.State.LIVE) {
             return refused(
                     ErrorCode.INVALID_REQUEST,
                     queue.name(),
-                    "A queue can be created together with its topic only in state LIVE, with exactly one"
-                            + " partition, and if the cluster uses formats 2 or later.");
+                    "A queue can be created together with its topic only in state LIVE, and with exactly one partition.");
         }
         return TopicChanges.create(
                 image,
@@ -98,7 +98,6 @@ public final class QueueChanges {
 
     /** LIVE → DRAINING. The queue loses its bindings, and its name is free. */
     public static Outcome drain(ClusterImage image, UUID topicId, UUID queue, boolean keepsTopic) {
-        Formats.require(Formats.FOURTH, image, "The command");
         Topic topic = image.topic(topicId);
         QueueEntry known = topic == null ? null : topic.queueWithId(queue);
         if (topic == null || topic.state() != Topic.State.LIVE || known == null || !known.isActive()) {
@@ -142,10 +141,11 @@ public final class QueueChanges {
         Map<String, QueueEntry> next = new HashMap<>(topic.queues());
         next.remove(known.name());
         // A native queue on the same topic must not inherit the policies of the AMQP queue.
-        Topic kept =
-                image.formats() >= Formats.FOURTH && !known.mirrored() && known.equals(QueuePolicy.declaredQueue(topic))
-                        ? topic.withQueueConfig(topic.queueConfig().exemptFromPolicies())
-                        : topic;
+        Topic kept = image.has(Capability.POLICY_EXEMPTIONS)
+                        && !known.mirrored()
+                        && known.equals(QueuePolicy.declaredQueue(topic))
+                ? topic.withQueueConfig(topic.queueConfig().exemptFromPolicies())
+                : topic;
         return Outcome.changed(ExchangeChanges.withoutQueue(
                 withQueues(image, kept, next), topic.namespace().qualify(known.name())));
     }

@@ -46,7 +46,7 @@ public record QueueEntry(
     public enum State {
         CREATING,
         LIVE,
-        /** Deleted, except for the dead letters that it has not passed on yet. Needs formats 4. */
+        /** Deleted, except for the dead letters that it has not passed on yet. */
         DRAINING,
         DELETING
     }

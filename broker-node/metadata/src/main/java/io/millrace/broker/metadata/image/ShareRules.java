@@ -1,7 +1,7 @@
 package io.millrace.broker.metadata.image;
 
 /**
- * The rules that only the queue of a share group has. All but the default ones need formats 4.
+ * The rules that only the queue of a share group has.
  *
  * @param maxLeases the maximum number of leased records of a partition, or 0 for no limit
  * @param readsUncommitted records of open and aborted transactions are delivered too

@@ -54,13 +54,13 @@ public record Topic(
         DECLARED("declared"),
         /** The topic is LIVE, and a shard may not have created all its partitions yet. */
         GROWING("growing"),
-        /** The topic is CREATING, and a restore writes its partitions. Needs formats 3. */
+        /** The topic is CREATING, and a restore writes its partitions. */
         RESTORING("restoring"),
-        /** Precedes an id under which the topic's records were backed up. Needs formats 3. */
+        /** Precedes an id under which the topic's records were backed up. */
         FORMER_ID("former-id:"),
-        /** Precedes the name of another cluster's link that has read the topic. Needs formats 3. */
+        /** Precedes the name of another cluster's link that has read the topic. */
         READ_BY("read-by:"),
-        /** Precedes the name of the draining queue with which the topic is deleted. Needs formats 4. */
+        /** Precedes the name of the draining queue with which the topic is deleted. */
         ENDS_WITH("ends-with:"),
         /** The topic was deleted with its only queue. Only earlier releases read this flag. */
         DROPPED("dropped");

@@ -2,6 +2,7 @@ package io.millrace.broker.metadata.image;
 
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
+import io.millrace.broker.metadata.image.Formats.Capability;
 import io.millrace.broker.metadata.layout.Affinity;
 import io.millrace.broker.metadata.layout.Layout;
 import io.millrace.broker.metadata.link.TopicMode;
@@ -42,11 +43,6 @@ public final class TopicChanges {
             foreign = Map.copyOf(foreign);
             foreignReset = Set.copyOf(foreignReset);
         }
-
-        /** Whether the change needs {@link Formats#SECOND}. */
-        public boolean hasForeign() {
-            return !foreign.isEmpty() || !foreignReset.isEmpty();
-        }
     }
 
     /** Creates a topic in state CREATING. Its partitions are assigned to the data shards with the fewest partitions. */
@@ -63,13 +59,6 @@ public final class TopicChanges {
         Fault fault = TopicName.fault(wanted.name());
         if (fault != null) {
             return new Outcome.Refused(fault);
-        }
-        if (image.formats() < Formats.THIRD && !TopicName.isOldTopicName(wanted.name())) {
-            return Outcome.refused(
-                    ErrorCode.INVALID_TOPIC_NAME,
-                    Topic.resource(wanted.name()),
-                    "A name that starts with '__' needs formats 3. After upgrading all brokers, run: millrace"
-                            + " cluster finalize");
         }
         if (!image.namespaces().contains(wanted.namespace())) {
             return new Outcome.Refused(wanted.namespace().unknown());
@@ -154,7 +143,7 @@ public final class TopicChanges {
     }
 
     private static Affinity affinity(ClusterImage image, @Nullable Topic beside, Shape shape) {
-        if (image.formats() < Formats.THIRD) {
+        if (!image.has(Capability.AFFINITIES)) {
             return Affinity.UNKNOWN;
         }
         return beside == null
@@ -348,7 +337,7 @@ public final class TopicChanges {
         if (count == before && topic.isGrowing()) {
             return new Outcome.Unchanged(); // a retry
         }
-        String reason = refusal(topic, count, image.formats());
+        String reason = refusal(topic, count);
         if (reason != null) {
             return Outcome.refused(ErrorCode.INVALID_REQUEST, topic.resource(), reason);
         }
@@ -410,7 +399,7 @@ public final class TopicChanges {
         return isOutdated ? new Outcome.Unchanged() : ready(image, id);
     }
 
-    private static @Nullable String refusal(Topic topic, int count, int formats) {
+    private static @Nullable String refusal(Topic topic, int count) {
         int before = topic.partitions().size();
         if (topic.state() == Topic.State.CREATING) {
             return "The topic is being created. Try again in a moment.";
@@ -419,10 +408,6 @@ public final class TopicChanges {
             return "The topic has " + before
                     + " partitions, and partitions can only be added. The new count must be higher, but is " + count
                     + ".";
-        }
-        if (topic.placement() == Placement.RANGES && formats < Formats.THIRD) {
-            return "Adding partitions to a topic with placement RANGES needs formats 3. After upgrading all"
-                    + " brokers, run: millrace cluster finalize";
         }
         for (QueueEntry queue : topic.queues().values()) {
             if (queue.state() != QueueEntry.State.LIVE) {

@@ -140,10 +140,12 @@ public record TopicConfig(
         };
     }
 
-    /** Returns the keys that are listed at a format version, with their values as text. */
-    public SortedMap<String, String> asMap(int formats) {
+    /** Returns all keys, with their values as text. */
+    public SortedMap<String, String> asMap() {
         SortedMap<String, String> all = new TreeMap<>();
-        TopicSetting.listed(formats).forEach(setting -> all.put(setting.key(), value(setting)));
+        for (TopicSetting setting : TopicSetting.values()) {
+            all.put(setting.key(), value(setting));
+        }
         return all;
     }
 

@@ -25,7 +25,7 @@ public enum TopicSetting {
             new Choice(List.of("on", "off"), UnaryOperator.identity()),
             "on",
             "Whether new records are uploaded to the broker's `object-store.url`. With `off` they stay on the local"
-                    + " disks, and a restore has only the earlier ones. Requires formats 3."),
+                    + " disks, and a restore has only the earlier ones."),
     CLEANUP_POLICY(
             "cleanup.policy",
             "cleanup.policy",
@@ -34,7 +34,7 @@ public enum TopicSetting {
                     text -> text.replace(" ", "").replace("delete,compact", "compact,delete")),
             "delete",
             "`delete` removes records that exceed the retention limits. `compact` keeps the latest record of each key."
-                    + " `none` keeps all records, and requires formats 3."),
+                    + " `none` keeps all records."),
     DELETE_RETENTION(
             "delete.retention.millis",
             "delete.retention.ms",
@@ -46,14 +46,14 @@ public enum TopicSetting {
             "local.retention.bytes",
             Quantity.bytes(0, 1L << 50).or(TopicSetting.UNLIMITED, "unlimited"),
             TopicSetting.UNLIMITED,
-            "Size above which the oldest records of a partition are offloaded to the object store. Requires formats 3."),
+            "Size above which the oldest records of a partition are offloaded to the object store."),
     LOCAL_RETENTION_MILLIS(
             "local.retention.millis",
             "local.retention.ms",
             Quantity.millis(0, days(36_500)).or(TopicSetting.UNLIMITED, "unlimited"),
             TopicSetting.UNLIMITED,
             "Age, measured from the append, at which records are offloaded to the object store. Without a limit they"
-                    + " are offloaded when a disk is 85 % full. Requires formats 3."),
+                    + " are offloaded when a disk is 85 % full."),
     MAX_BATCH_BYTES(
             "max.batch.bytes",
             "max.message.bytes",
@@ -85,8 +85,7 @@ public enum TopicSetting {
             new Choice(List.of("on", "off"), UnaryOperator.identity()),
             null,
             "Whether backed-up records may leave the local disks. With `off` they never do, and offloaded or restored"
-                    + " records are recalled to the disks. The default is the broker setting `defaults.offload`."
-                    + " Requires formats 4."),
+                    + " records are recalled to the disks. The default is the broker setting `defaults.offload`."),
     UNCONSUMED_BYTES(
             "retain.unconsumed.bytes",
             null,
@@ -119,14 +118,14 @@ public enum TopicSetting {
             new Choice(List.of("off", "id"), UnaryOperator.identity()),
             "off",
             "With `id`, each value must begin with the ID of a schema of the subject `TOPIC-value`. Otherwise its batch is"
-                    + " refused with `INVALID_RECORD`. Keys and tombstones are not checked. Requires formats 4."),
+                    + " refused with `INVALID_RECORD`. Keys and tombstones are not checked."),
     SCHEMAS_OWNER(
             "schemas.owner",
             null,
             new Choice(List.of(SchemasTopic.NO_OWNER, SchemasTopic.OWNER), UnaryOperator.identity()),
             SchemasTopic.NO_OWNER,
             "Only for the topic `_schemas`. With `millrace`, only the built-in schema registry writes to it, and it cannot"
-                    + " be trimmed or deleted. With `none`, the registry only reads it. Requires formats 4."),
+                    + " be trimmed or deleted. With `none`, the registry only reads it."),
     TIMESTAMP_TYPE(
             "timestamp.type",
             "message.timestamp.type",

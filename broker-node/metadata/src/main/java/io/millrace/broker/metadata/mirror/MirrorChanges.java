@@ -4,7 +4,7 @@ import com.google.common.base.Ascii;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
-import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.image.Formats.Capability;
 import io.millrace.broker.metadata.image.KeyRange;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.QueueEntry;
@@ -233,7 +233,7 @@ public final class MirrorChanges {
         }
         Topic adopted = shaped(topic, topic.ranges(), epochBase)
                 .withMode(topic.mode().next(next, next.state() == State.FAILED));
-        boolean copiesShares = next.state() == State.MIRRORING && image.formats() >= Formats.FOURTH;
+        boolean copiesShares = next.state() == State.MIRRORING && image.has(Capability.COPIED_SHARE_GROUPS);
         return with(image, copiesShares ? withCopiedShares(adopted, link) : adopted);
     }
 

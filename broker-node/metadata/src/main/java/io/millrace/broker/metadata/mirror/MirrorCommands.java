@@ -2,7 +2,6 @@ package io.millrace.broker.metadata.mirror;
 
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.KeyRange;
 import io.millrace.broker.metadata.image.Placement;
@@ -77,7 +76,6 @@ public final class MirrorCommands {
 
     /** Returns what a command changes. */
     public static Outcome decide(ClusterImage image, MirrorCommand command) {
-        Formats.require(Formats.THIRD, image, "The command");
         return switch (command.getCommandCase()) {
             case PUT_LINK -> {
                 MirrorCommand.PutLink put = command.getPutLink();

@@ -47,7 +47,7 @@ public record QueueConfig(Map<String, String> stored) {
     /** Marks a queue that has lost its dead-letter exchange in a restore. */
     private static final String KEEPS_DEAD = "queue.keeps-dead";
 
-    /** Marks a restored copy, or a topic whose AMQP queue is deleted. This key and the following ones need formats 4. */
+    /** Marks a restored copy, or a topic whose AMQP queue is deleted. */
     private static final String NO_POLICIES = "queue.no-policies";
 
     private static final String POLICY = "amqp.policy";

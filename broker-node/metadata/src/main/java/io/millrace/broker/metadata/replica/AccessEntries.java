@@ -5,7 +5,6 @@ import io.millrace.broker.access.ScramVerifier;
 import io.millrace.broker.access.Token;
 import io.millrace.broker.access.User;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.internal.v1.MetadataEntry;
 import io.millrace.internal.v1.PutRules;
 import io.millrace.internal.v1.PutToken;
@@ -25,39 +24,34 @@ public record AccessEntries(MetadataShard metadata) {
         if (replaced != null) {
             put.setReplaced(AccessCodec.row(replaced));
         }
-        return change(MetadataEntry.newBuilder().setPutUser(put));
+        return metadata.change(MetadataEntry.newBuilder().setPutUser(put));
     }
 
     public ClusterImage removeUser(String name) {
-        return change(
+        return metadata.change(
                 MetadataEntry.newBuilder().setRemoveUser(RemoveUser.newBuilder().setName(name)));
     }
 
     /** Adds a token. A session is refused unless its user still has the verifiers that were {@code checked}. */
     public ClusterImage putToken(Token token, List<ScramVerifier> checked) {
-        return change(MetadataEntry.newBuilder()
+        return metadata.change(MetadataEntry.newBuilder()
                 .setPutToken(PutToken.newBuilder()
                         .setToken(AccessCodec.row(token))
                         .addAllChecked(AccessCodec.verifierRows(checked))));
     }
 
     public ClusterImage removeToken(String id) {
-        return change(MetadataEntry.newBuilder()
+        return metadata.change(MetadataEntry.newBuilder()
                 .setRemoveToken(RemoveToken.newBuilder().setId(id)));
     }
 
     public ClusterImage putRules(Collection<Rule> rules) {
-        return change(
+        return metadata.change(
                 MetadataEntry.newBuilder().setPutRules(PutRules.newBuilder().addAllRules(AccessCodec.rows(rules))));
     }
 
     public ClusterImage removeRules(Collection<Rule> rules) {
-        return change(MetadataEntry.newBuilder()
+        return metadata.change(MetadataEntry.newBuilder()
                 .setRemoveRules(RemoveRules.newBuilder().addAllRules(AccessCodec.rows(rules))));
-    }
-
-    private ClusterImage change(MetadataEntry.Builder entry) {
-        Formats.require(Formats.SECOND, metadata.image(), "Managing users, tokens and ACL rules");
-        return metadata.change(entry);
     }
 }

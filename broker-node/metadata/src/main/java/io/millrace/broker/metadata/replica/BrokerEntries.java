@@ -2,7 +2,6 @@ package io.millrace.broker.metadata.replica;
 
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.internal.v1.CommandList;
@@ -55,16 +54,14 @@ public record BrokerEntries(MetadataShard metadata) {
 
     /** Returns false if the placement has changed since the decision was made. It must then be made again. */
     public boolean commit(PlacementUpdate update) {
-        List<PlacementUpdate.Command> commands = update.commands();
-        if (commands.size() < 2 || update.base().formats() < Formats.THIRD) {
-            // The leader may run a release that takes no list of commands.
-            return commands.stream()
-                    .allMatch(command -> metadata.changePlacement(command.entry().toBuilder(), command.fingerprint()));
+        List<MetadataEntry> commands = update.commands();
+        if (commands.isEmpty()) {
+            return true;
         }
-        CommandList.Builder list = CommandList.newBuilder();
-        commands.forEach(command -> list.addCommands(command.entry()));
-        return metadata.changePlacement(
-                MetadataEntry.newBuilder().setList(list), commands.get(0).fingerprint());
+        MetadataEntry.Builder entry = commands.size() == 1
+                ? commands.get(0).toBuilder()
+                : MetadataEntry.newBuilder().setList(CommandList.newBuilder().addAllCommands(commands));
+        return metadata.changePlacement(entry, PlacementUpdate.fingerprint(update.base()));
     }
 
     /** Makes all brokers write these formats, which each of them knows. */

@@ -145,6 +145,12 @@ final class EntryDecision {
     }
 
     private static Outcome change(ClusterImage image, MetadataEntry entry) {
+        if (image.formats() < Formats.OLDEST && OldEntries.isRefused(image, entry)) {
+            return Outcome.refused(
+                    ErrorCode.UNSUPPORTED_VERSION,
+                    "cluster",
+                    "This change needs newer formats than the cluster uses. Upgrade all brokers, and try again.");
+        }
         return switch (entry.getCommandCase()) {
             case FORM_CLUSTER ->
                 BrokerTransitions.form(
@@ -290,7 +296,6 @@ final class EntryDecision {
     }
 
     private static Outcome changeBackups(ClusterImage image, BackupCommand command) {
-        Formats.require(command.hasVerified() ? Formats.FOURTH : Formats.THIRD, image, "The command");
         BackupState changed;
         try {
             changed = BackupCodec.apply(image.backups(), command);
@@ -303,7 +308,6 @@ final class EntryDecision {
     }
 
     private static Outcome changeLayout(ClusterImage image, LayoutCommand command) {
-        Formats.require(Formats.THIRD, image, "The command");
         return switch (command.getCommandCase()) {
             case BEGIN ->
                 begin(image, LayoutCodec.reassignment(command.getBegin()).request());

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * This broker's replica of the metadata shard, and its only proposer while it leads. Entries are proposed one after
- * another (the lock), each with its sequence number and time. Since formats 2, the changes that wait share an entry
+ * another (the lock), each with its sequence number and time. The changes that wait share an entry
  * ({@link CommandQueue}). The outcome of each change is decided when it is applied. Any thread may call.
  */
 public final class MetadataReplica implements AutoCloseable {
@@ -206,8 +206,8 @@ public final class MetadataReplica implements AutoCloseable {
 
     /**
      * As {@link #change(MetadataEntry.Builder)}, for a {@link PlacementUpdate}. Such changes are made one at a time, and
-     * fail with FENCED unless the placement has this fingerprint. The leader checks it, because the replicas of earlier
-     * releases could not.
+     * fail with FENCED unless the placement has this fingerprint. The leader checks it, because the entry does not
+     * contain the fingerprint.
      */
     public MetadataChange changePlacement(MetadataEntry.Builder entry, long fingerprint) {
         return changePlacement(entry, fingerprint, CommandQueue.ANY_TERM);
@@ -229,16 +229,8 @@ public final class MetadataReplica implements AutoCloseable {
     }
 
     private MetadataChange changeAll(List<MetadataEntry> wanted, long term) {
-        ClusterImage image = machine.image();
-        List<CompletableFuture<MetadataChange>> submitted;
-        if (image.formats() < Formats.SECOND) {
-            submitted = wanted.stream()
-                    .map(command -> submit(command.toBuilder(), term))
-                    .toList();
-        } else {
-            requireLeading(term);
-            submitted = commands.addAll(wanted, term, EntryDecision::excess);
-        }
+        requireLeading(term);
+        List<CompletableFuture<MetadataChange>> submitted = commands.addAll(wanted, term, EntryDecision::excess);
         long version = 0;
         List<Optional<Fault>> refusals = new ArrayList<>();
         for (CompletableFuture<MetadataChange> each : submitted) {
@@ -266,7 +258,8 @@ public final class MetadataReplica implements AutoCloseable {
     private CompletableFuture<MetadataChange> submit(MetadataEntry.Builder command, long term) {
         try {
             ClusterImage image = machine.image();
-            if (image.formats() < Formats.SECOND) {
+            if (image.formats() < Formats.OLDEST) {
+                // A broker that missed the upgrade may not know lists of commands. It would skip them, and diverge.
                 return propose(command, term, EntryDecision::fault).thenApply(MetadataReplica::change);
             }
             requireLeading(term);

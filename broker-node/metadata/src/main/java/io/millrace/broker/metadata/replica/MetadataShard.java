@@ -3,7 +3,6 @@ package io.millrace.broker.metadata.replica;
 import io.millrace.broker.leader.CallClock;
 import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.quota.QuotaCodec;
 import io.millrace.broker.metadata.quota.QuotaKey;
 import io.millrace.broker.metadata.routing.CallPolicy;
@@ -178,19 +177,16 @@ public final class MetadataShard {
 
     /** Sets limits, and removes those with an empty value. */
     public void changeQuotas(Map<QuotaKey, OptionalLong> limits) {
-        Formats.require(Formats.THIRD, image(), "A quota");
         var unused = change(QuotaCodec.entry(limits));
     }
 
     /** Changes the state of backups, and returns a state that contains the change. */
     public BackupState changeBackups(BackupCommand.Builder command) {
-        Formats.require(Formats.THIRD, image(), "A backup");
         return change(MetadataEntry.newBuilder().setBackup(command)).backups();
     }
 
     /** Makes a change of {@link MirrorCommands}, and returns an image that contains it. */
     public ClusterImage changeMirrors(MirrorCommand command) {
-        Formats.require(Formats.THIRD, image(), "Mirroring");
         return change(MetadataEntry.newBuilder().setMirror(command));
     }
 

@@ -3,7 +3,6 @@ package io.millrace.broker.metadata.replica;
 import io.millrace.broker.metadata.exchange.BindingEntry;
 import io.millrace.broker.metadata.exchange.ExchangeEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.name.Namespace;
 import io.millrace.internal.v1.Bind;
 import io.millrace.internal.v1.MetadataEntry;
@@ -18,27 +17,25 @@ import io.millrace.internal.v1.Unbind;
 public record NamespaceEntries(MetadataShard metadata) {
     /** Creates a namespace, unless it exists. */
     public ClusterImage put(Namespace namespace) {
-        Formats.require(Formats.SECOND, metadata.image(), "Creating a namespace");
         return metadata.change(MetadataEntry.newBuilder()
                 .setPutNamespace(PutNamespace.newBuilder().setNamespace(ExchangeCodec.row(namespace))));
     }
 
     /** Removes a namespace with its exchanges and rules. */
     public ClusterImage remove(Namespace namespace) {
-        Formats.require(Formats.SECOND, metadata.image(), "Deleting a namespace");
         return metadata.change(MetadataEntry.newBuilder()
                 .setRemoveNamespace(RemoveNamespace.newBuilder().setName(namespace.name())));
     }
 
     /** Creates an exchange. */
     public ClusterImage put(Namespace namespace, ExchangeEntry exchange) {
-        return changeExchanges(MetadataEntry.newBuilder()
+        return metadata.change(MetadataEntry.newBuilder()
                 .setPutExchange(PutExchange.newBuilder().setExchange(ExchangeCodec.row(namespace, exchange))));
     }
 
     /** Removes an exchange with its bindings. */
     public ClusterImage removeExchange(Namespace namespace, String name, boolean ifUnused) {
-        return changeExchanges(MetadataEntry.newBuilder()
+        return metadata.change(MetadataEntry.newBuilder()
                 .setRemoveExchange(RemoveExchange.newBuilder()
                         .setName(name)
                         .setNamespace(namespace.stored())
@@ -46,23 +43,16 @@ public record NamespaceEntries(MetadataShard metadata) {
     }
 
     public ClusterImage bind(Namespace namespace, String source, BindingEntry binding) {
-        return changeExchanges(MetadataEntry.newBuilder()
+        return metadata.change(MetadataEntry.newBuilder()
                 .setBind(Bind.newBuilder().setBinding(ExchangeCodec.row(namespace, source, binding))));
     }
 
     public ClusterImage unbind(Namespace namespace, String source, BindingEntry binding) {
-        return changeExchanges(MetadataEntry.newBuilder()
+        return metadata.change(MetadataEntry.newBuilder()
                 .setUnbind(Unbind.newBuilder().setBinding(ExchangeCodec.row(namespace, source, binding))));
     }
 
     public void changePolicies(Namespace namespace, PolicyCommand.Builder command) {
-        Formats.require(
-                Formats.FOURTH, metadata.image(), command.hasSetQuorumDefault() ? "A default queue type" : "A policy");
         var unused = metadata.change(MetadataEntry.newBuilder().setPolicy(command.setNamespace(namespace.stored())));
-    }
-
-    private ClusterImage changeExchanges(MetadataEntry.Builder entry) {
-        Formats.require(Formats.SECOND, metadata.image(), "Changing exchanges and bindings");
-        return metadata.change(entry);
     }
 }

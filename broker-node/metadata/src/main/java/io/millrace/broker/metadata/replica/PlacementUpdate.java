@@ -6,7 +6,6 @@ import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.BrokerTransitions;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.scale.ShardChanges;
 import io.millrace.internal.v1.LayoutCommand;
 import io.millrace.internal.v1.MetadataEntry;
@@ -24,12 +23,9 @@ import java.util.Map;
 public final class PlacementUpdate {
     private final ClusterImage base;
     private final ClusterImage result;
-    private final List<Command> commands;
+    private final List<MetadataEntry> commands;
 
-    /** @param fingerprint of the placement before this command */
-    record Command(MetadataEntry entry, long fingerprint) {}
-
-    private PlacementUpdate(ClusterImage base, ClusterImage result, List<Command> commands) {
+    private PlacementUpdate(ClusterImage base, ClusterImage result, List<MetadataEntry> commands) {
         this.base = base;
         this.result = result;
         this.commands = List.copyOf(commands);
@@ -49,7 +45,7 @@ public final class PlacementUpdate {
         return result;
     }
 
-    List<Command> commands() {
+    List<MetadataEntry> commands() {
         return commands;
     }
 
@@ -62,7 +58,6 @@ public final class PlacementUpdate {
     }
 
     public PlacementUpdate withReplication(int replication) {
-        Formats.require(Formats.THIRD, result, "Changing the replication");
         return with(
                 ShardChanges.setReplication(result, replication),
                 MetadataEntry.newBuilder().setLayout(LayoutCommand.newBuilder().setSetReplication(replication)));
@@ -87,8 +82,8 @@ public final class PlacementUpdate {
         if (outcome instanceof Outcome.Refused refused) {
             throw refused.fault().asException();
         }
-        List<Command> all = new ArrayList<>(commands);
-        all.add(new Command(entry.build(), fingerprint(result)));
+        List<MetadataEntry> all = new ArrayList<>(commands);
+        all.add(entry.build());
         return new PlacementUpdate(base, outcome instanceof Outcome.Changed changed ? changed.image() : result, all);
     }
 

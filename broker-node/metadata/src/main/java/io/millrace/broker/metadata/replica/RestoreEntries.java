@@ -6,7 +6,6 @@ import io.millrace.broker.access.AccessImage;
 import io.millrace.broker.metadata.exchange.NamespaceSet;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.KeyRange;
 import io.millrace.broker.metadata.image.Topic;
@@ -82,13 +81,11 @@ public record RestoreEntries(MetadataShard metadata, ByteString id) {
     }
 
     private void change(RestoreCommand.Builder command) {
-        Formats.require(Formats.THIRD, metadata.image(), "A restore");
         var unused = metadata.change(MetadataEntry.newBuilder().setRestore(command.setId(id)));
     }
 
     /** Returns what a command changes. Pure. */
     static Outcome decide(ClusterImage image, RestoreCommand command) {
-        Formats.require(Formats.THIRD, image, "The command");
         if (!command.hasBegin() && !RestoreChanges.isRunning(image, command.getId())) {
             return Outcome.refused(ErrorCode.FENCED, "backup", "The restore has ended.");
         }

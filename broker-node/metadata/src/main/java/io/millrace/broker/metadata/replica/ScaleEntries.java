@@ -1,7 +1,6 @@
 package io.millrace.broker.metadata.replica;
 
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.layout.Balance;
 import io.millrace.broker.metadata.layout.Reassignment;
@@ -14,7 +13,7 @@ import java.util.UUID;
 
 /**
  * Changes shards, reassignments and balancing, by the transitions of {@code io.millrace.broker.metadata.scale}. Each
- * method is one {@link MetadataShard#change}, and fails with UNSUPPORTED_VERSION before formats 3. Thread safe.
+ * method is one {@link MetadataShard#change}. Thread safe.
  */
 public record ScaleEntries(MetadataShard metadata) {
     /** A large colocation group would not fit into a log entry, so its first partition represents it there. */
@@ -23,21 +22,17 @@ public record ScaleEntries(MetadataShard metadata) {
         boolean isLargeGroup = all.size() > Reassignment.MAX_PARTITIONS
                 && Colocation.groups(metadata.image(), all).size() == 1;
         Reassignment.Request sent = isLargeGroup ? request.with(all.subList(0, 1)) : request;
-        return change("Moving partitions", LayoutCommand.newBuilder().setBegin(LayoutCodec.row(sent.open(0))));
+        return change(LayoutCommand.newBuilder().setBegin(LayoutCodec.row(sent.open(0))));
     }
 
     public ClusterImage commit(long id, long sourceTerm) {
-        return change(
-                "Moving partitions",
-                LayoutCommand.newBuilder()
-                        .setCommit(LayoutCommand.Commit.newBuilder().setId(id).setSourceTerm(sourceTerm)));
+        return change(LayoutCommand.newBuilder()
+                .setCommit(LayoutCommand.Commit.newBuilder().setId(id).setSourceTerm(sourceTerm)));
     }
 
     public ClusterImage cancel(long id, String cause) {
-        return change(
-                "Moving partitions",
-                LayoutCommand.newBuilder()
-                        .setCancel(LayoutCommand.Cancel.newBuilder().setId(id).setCause(cause)));
+        return change(LayoutCommand.newBuilder()
+                .setCancel(LayoutCommand.Cancel.newBuilder().setId(id).setCause(cause)));
     }
 
     /** Returns an image with every change that was committed before the call. It writes a command without effect. */
@@ -46,56 +41,46 @@ public record ScaleEntries(MetadataShard metadata) {
     }
 
     public ClusterImage confirm(long id, int shard) {
-        return change(
-                "Moving partitions",
-                LayoutCommand.newBuilder()
-                        .setConfirm(LayoutCommand.Confirm.newBuilder().setId(id).setShard(shard)));
+        return change(LayoutCommand.newBuilder()
+                .setConfirm(LayoutCommand.Confirm.newBuilder().setId(id).setShard(shard)));
     }
 
     public ClusterImage addShard(int id, List<Integer> replicas) {
-        return change(
-                "Adding a shard",
-                LayoutCommand.newBuilder()
-                        .setAddShard(
-                                LayoutCommand.AddShard.newBuilder().setId(id).addAllReplicas(replicas)));
+        return change(LayoutCommand.newBuilder()
+                .setAddShard(LayoutCommand.AddShard.newBuilder().setId(id).addAllReplicas(replicas)));
     }
 
     public ClusterImage activateShard(int id) {
-        return change("Adding a shard", LayoutCommand.newBuilder().setActivateShard(id));
+        return change(LayoutCommand.newBuilder().setActivateShard(id));
     }
 
     public ClusterImage retireShard(int id) {
-        return change("Removing a shard", LayoutCommand.newBuilder().setRetireShard(id));
+        return change(LayoutCommand.newBuilder().setRetireShard(id));
     }
 
     public ClusterImage removeShard(int id) {
-        return change("Removing a shard", LayoutCommand.newBuilder().setRemoveShard(id));
+        return change(LayoutCommand.newBuilder().setRemoveShard(id));
     }
 
     public ClusterImage setBalancing(boolean isOn) {
-        return change("Balancing", LayoutCommand.newBuilder().setSetBalancing(isOn));
+        return change(LayoutCommand.newBuilder().setSetBalancing(isOn));
     }
 
     public ClusterImage setBalance(List<UUID> topics, Balance balance) {
-        return change(
-                "Balancing",
-                LayoutCommand.newBuilder()
-                        .setSetBalance(LayoutCommand.SetBalance.newBuilder()
-                                .addAllTopicIds(topics.stream().map(IdBytes::of).toList())
-                                .setBalance(LayoutCodec.row(balance))));
+        return change(LayoutCommand.newBuilder()
+                .setSetBalance(LayoutCommand.SetBalance.newBuilder()
+                        .addAllTopicIds(topics.stream().map(IdBytes::of).toList())
+                        .setBalance(LayoutCodec.row(balance))));
     }
 
     public ClusterImage colocate(UUID topic, UUID beside) {
-        return change(
-                "Colocating existing topics",
-                LayoutCommand.newBuilder()
-                        .setColocate(LayoutCommand.Colocate.newBuilder()
-                                .setTopicId(IdBytes.of(topic))
-                                .setBeside(IdBytes.of(beside))));
+        return change(LayoutCommand.newBuilder()
+                .setColocate(LayoutCommand.Colocate.newBuilder()
+                        .setTopicId(IdBytes.of(topic))
+                        .setBeside(IdBytes.of(beside))));
     }
 
-    private ClusterImage change(String operation, LayoutCommand.Builder command) {
-        Formats.require(Formats.THIRD, metadata.image(), operation);
+    private ClusterImage change(LayoutCommand.Builder command) {
         return metadata.change(MetadataEntry.newBuilder().setLayout(command));
     }
 }

@@ -14,7 +14,7 @@ import java.util.concurrent.Executor;
 
 /**
  * Changes the metadata for many callers, without a thread for each. Changes that are requested while a call to the
- * metadata's leader is in progress share the next call. Only for clusters with formats 2. Thread safe.
+ * metadata's leader is in progress share the next call. Thread safe.
  *
  * <p>The futures complete when this broker shows the change, on a thread that must not be blocked. They fail with a
  * {@link io.millrace.error.FaultException}. Every change can be retried.

@@ -2,7 +2,6 @@ package io.millrace.broker.metadata.replica;
 
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
@@ -34,7 +33,9 @@ import java.util.stream.IntStream;
  * few log entries, and return their items in their order, each with its own fault. Every change can be retried. Thread safe.
  */
 public record TopicEntries(MetadataShard metadata) {
-    private static final int MAX_COMMANDS = 500;
+    /** The maximum number of items of one call. */
+    public static final int MAX_ITEMS = 500;
+
     private static final int MAX_LIST_BYTES = 256 << 10;
 
     /** A change of a topic's settings. */
@@ -48,24 +49,18 @@ public record TopicEntries(MetadataShard metadata) {
      */
     public record Growth(Topic topic, int count, Map<Integer, Integer> epochBases) {}
 
-    /** Returns the maximum number of items of one call. Formats 1 have no lists of commands. */
-    public int maxItems() {
-        return metadata.image().formats() < Formats.SECOND ? 1 : MAX_COMMANDS;
-    }
-
     public List<ItemResult<NewTopic>> create(List<NewTopic> topics) {
         return change(topics, topic -> MetadataEntry.newBuilder().setCreateTopic(MetadataCodec.intent(topic)));
     }
 
     /** Confirms that the shards have created the partitions, and applied the modes. */
     public List<ItemResult<Topic>> ready(List<Topic> topics) {
-        boolean hasCount = metadata.image().formats() >= Formats.THIRD;
         return change(
                 topics,
                 topic -> MetadataEntry.newBuilder()
                         .setTopicReady(TopicReady.newBuilder()
                                 .setTopicId(IdBytes.of(topic.id()))
-                                .setPartitions(hasCount ? topic.partitions().size() : 0)
+                                .setPartitions(topic.partitions().size())
                                 .setModeVersion(topic.mode().version())));
     }
 
@@ -108,7 +103,7 @@ public record TopicEntries(MetadataShard metadata) {
                                 .putAllEpochBases(growth.epochBases())));
     }
 
-    /** Makes changes of {@link MirrorCommands}. Needs formats 3. */
+    /** Makes changes of {@link MirrorCommands}. */
     public List<ItemResult<MirrorCommand>> changeMirrors(List<MirrorCommand> commands) {
         return change(commands, command -> MetadataEntry.newBuilder().setMirror(command));
     }
@@ -119,7 +114,7 @@ public record TopicEntries(MetadataShard metadata) {
                 .setPutQueue(PutQueue.newBuilder().setTopicId(IdBytes.of(topic)).setQueue(QueueCodec.row(queue))));
     }
 
-    /** Begins the deletion of a queue that may have dead letters. Needs formats 4. */
+    /** Begins the deletion of a queue that may have dead letters. */
     public ClusterImage drainQueue(UUID topic, UUID queue, boolean keepsTopic) {
         return metadata.change(MetadataEntry.newBuilder()
                 .setDropQueue(DropQueue.newBuilder()

@@ -12,7 +12,7 @@ import io.millrace.broker.metadata.exchange.NamespaceSet;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
-import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.image.Formats.Capability;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.PolicyChanges;
 import io.millrace.broker.metadata.image.QueueEntry;
@@ -87,7 +87,7 @@ public final class RestoreChanges {
         BackupState state = image.backups();
         UUID own = state.repository(state.current());
         RestoreRow.Builder restore = wanted.toBuilder();
-        if (own == null || image.formats() < Formats.FOURTH) {
+        if (own == null || !image.has(Capability.RESTORED_OWN_OBJECTS)) {
             return restore;
         }
         if (repositories.contains(own)) {

@@ -1,8 +1,6 @@
 package io.millrace.broker.metadata.routing;
 
 import com.google.common.collect.Maps;
-import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.internal.v1.BoundsRequest;
@@ -83,9 +81,8 @@ record BoundsCalls(Partitions partitions, Router router) {
 
     private CompletableFuture<Map<Integer, ItemResult<PartitionBounds>>> call(
             Destination leader, Topic topic, List<Integer> numbers, BoundsRequest options) {
-        ClusterImage image = partitions.image();
-        Topic now = image.topic(topic.id());
-        boolean areAllCreated = image.formats() >= Formats.THIRD && now != null && !now.isPending();
+        Topic now = partitions.image().topic(topic.id());
+        boolean areAllCreated = now != null && !now.isPending();
         BoundsRequest request = options.toBuilder()
                 .setShard(leader.shard())
                 .setTopicId(IdBytes.of(topic.id()))

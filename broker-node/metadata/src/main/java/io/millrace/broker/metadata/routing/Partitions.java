@@ -342,7 +342,7 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
      * Precedes a read in a shard that this broker leads. A former leader may lack what has moved to its shard, and would
      * answer that it does not exist. So a replica that lacks the last move must commit a barrier first.
      *
-     * @param isConfirmed whether a former leader must not answer at all. Needs formats 3
+     * @param isConfirmed whether a former leader must not answer at all
      */
     public CompletableFuture<Shard> readable(CallScope scope, Route route, boolean isConfirmed) {
         Shard led = shard(route.shard());

@@ -5,7 +5,6 @@ import com.google.common.collect.Maps;
 import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.leader.PeerHandlers;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.name.QualifiedName;
@@ -271,12 +270,7 @@ public final class ShardCommands {
         return router.await(
                 deadlineNanos,
                 scope -> router.atLeader(
-                        scope,
-                        route,
-                        CallPolicy.QUICK_FAILOVER,
-                        leader -> leader.isLocal() || partitions.image().formats() >= Formats.THIRD
-                                ? dropTopicsAt(leader, topics)
-                                : dropEach(leader, topics)));
+                        scope, route, CallPolicy.QUICK_FAILOVER, leader -> dropTopicsAt(leader, topics)));
     }
 
     private static CompletableFuture<List<UUID>> dropTopicsAt(Destination leader, List<UUID> topics) {
@@ -289,17 +283,6 @@ public final class ShardCommands {
                 .thenApply(response -> response.getUnfinishedIdsList().stream()
                         .map(IdBytes::id)
                         .toList());
-    }
-
-    /** Sends one command for each topic, since a leader may lack the DropTopics call before formats 3. */
-    private CompletableFuture<List<UUID>> dropEach(Destination leader, List<UUID> topics) {
-        return Steps.mergedInOrder(
-                        Lists.partition(topics, COMMANDS_PER_SHARD),
-                        batch -> Steps.each(
-                                batch,
-                                id -> submitAt(leader, new ShardCommand.DropPartitions(id), "shard/" + leader.shard())))
-                .thenApply(results -> List.copyOf(
-                        Maps.filterValues(results, one -> one.get().more()).keySet()));
     }
 
     private CompletableFuture<DropTopicsResponse> handleDropTopics(DropTopicsRequest request, CallScope scope) {
@@ -373,7 +356,7 @@ public final class ShardCommands {
         return bounds.storedRecords(topic, producerId, sequence, deadlineNanos);
     }
 
-    /** Returns for each partition the first offset with a timestamp or a later one, or else its end. Needs formats 4. */
+    /** Returns for each partition the first offset with a timestamp or a later one, or else its end. */
     public Map<Integer, Long> offsetsAt(Topic topic, long timestampMillis, long deadlineNanos) {
         return Maps.transformValues(bounds.read(topic, Numbers.ALL, timestampMillis, deadlineNanos), Bounds::logStart);
     }

@@ -1,7 +1,6 @@
 package io.millrace.broker.metadata.topic;
 
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShardEntry;
 import java.util.HashMap;
 import java.util.Map;
@@ -23,14 +22,11 @@ final class EpochBases {
     private EpochBases() {}
 
     /**
-     * Returns the bases by shard, without those that are 0. All are 0 before formats 3.
+     * Returns the bases by shard, without those that are 0.
      *
      * @param terms returns the current term of a shard; less than 1 if it is unknown
      */
     static Map<Integer, Integer> of(ClusterImage image, IntToLongFunction terms) {
-        if (image.formats() < Formats.THIRD) {
-            return Map.of();
-        }
         Map<Integer, Long> laterTerms = new HashMap<>();
         for (ShardEntry shard : image.shards().values()) {
             if (shard.kind() == ShardEntry.Kind.DATA) {

@@ -5,7 +5,6 @@ import io.millrace.broker.coordinator.CoordinatorRuntime;
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.LeaderTerm;
 import io.millrace.broker.coordinator.LocalShards;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicSet;
@@ -117,23 +116,11 @@ public final class PartitionReconciler implements Coordinator {
 
     /** Blocks until the pending changes of the topics are confirmed. Returns them as given. */
     public List<ItemResult<Topic>> await(List<Topic> topics, long deadlineNanos) {
-        return await(topics, false, deadlineNanos);
-    }
-
-    /**
-     * As {@link #await(List, long)}, for topics that got more partitions. Before formats 3 a confirmation has no
-     * partition count, so a late one of an earlier change can hide this one. Then this broker runs the steps itself.
-     */
-    List<ItemResult<Topic>> awaitAddedPartitions(List<Topic> topics, long deadlineNanos) {
-        return await(topics, partitions.image().formats() < Formats.THIRD, deadlineNanos);
-    }
-
-    private List<ItemResult<Topic>> await(List<Topic> topics, boolean startsHere, long deadlineNanos) {
         Map<UUID, CompletableFuture<Boolean>> requests = new HashMap<>();
         topics.forEach(topic -> requests.put(topic.id(), new CompletableFuture<>()));
         thread.run(() -> {
             followMetadata();
-            topics.forEach(topic -> addRequest(topic, Objects.requireNonNull(requests.get(topic.id())), startsHere));
+            topics.forEach(topic -> addRequest(topic, Objects.requireNonNull(requests.get(topic.id()))));
             thread.after(TAKEOVER_NANOS, () -> {
                 requests.keySet().forEach(id -> startTask(tasks.get(id)));
                 refresh();
@@ -148,13 +135,11 @@ public final class PartitionReconciler implements Coordinator {
         });
     }
 
-    private void addRequest(Topic topic, CompletableFuture<Boolean> request, boolean startsHere) {
+    private void addRequest(Topic topic, CompletableFuture<Boolean> request) {
         boolean isConfirmed = !tasks.containsKey(topic.id());
         Task task = tasks.computeIfAbsent(topic.id(), any -> new Task(latest(topic)));
         task.requests.add(request);
-        if (startsHere) {
-            startTask(task);
-        } else if (isConfirmed) {
+        if (isConfirmed) {
             enqueue(task, ShardEntry.METADATA_SHARD);
         }
     }

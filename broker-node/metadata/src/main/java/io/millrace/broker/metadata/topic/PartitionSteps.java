@@ -100,7 +100,7 @@ public record PartitionSteps(
     private Iterator<ItemResult<Topic>> confirm(
             List<Topic> topics, Function<List<Topic>, List<ItemResult<Topic>>> write) {
         List<ItemResult<Topic>> results = new ArrayList<>();
-        Lists.partition(topics, entries.maxItems()).forEach(some -> results.addAll(write.apply(some)));
+        Lists.partition(topics, TopicEntries.MAX_ITEMS).forEach(some -> results.addAll(write.apply(some)));
         return results.iterator();
     }
 

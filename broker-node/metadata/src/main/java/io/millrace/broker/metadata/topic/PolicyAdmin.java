@@ -97,7 +97,6 @@ public record PolicyAdmin(MetadataShard metadata) {
     /** Checks some policies as {@link #put} does, and returns their joint result. */
     public Preview previewPut(Caller caller, List<PolicyDefinition> wanted) {
         ClusterImage image = metadata.image();
-        Formats.require(Formats.FOURTH, image, "A policy");
         List<StoredPolicy> policies = wanted.stream().map(StoredPolicy::of).toList();
         policies.forEach(policy -> authorize(caller, Operation.ALTER, policy));
         PolicySet after = image.policies(caller.namespace()).withAll(policies);

@@ -8,22 +8,20 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
-import io.millrace.broker.metadata.image.CleanupConfig;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicChanges;
 import io.millrace.broker.metadata.image.TopicConfig;
-import io.millrace.broker.metadata.image.TopicSetting;
 import io.millrace.broker.metadata.link.LinkEntry;
 import io.millrace.broker.metadata.link.Mirror;
 import io.millrace.broker.metadata.mirror.MirrorChanges.Shape;
 import io.millrace.broker.metadata.mirror.MirrorCommands;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.replica.MetadataTerm;
+import io.millrace.broker.metadata.replica.TopicEntries;
 import io.millrace.broker.metadata.replica.TopicEntries.Alteration;
 import io.millrace.broker.metadata.replica.TopicEntries.Growth;
 import io.millrace.broker.metadata.routing.Bounds;
@@ -154,9 +152,9 @@ public record Topics(
         return configs.of(topic);
     }
 
-    /** Returns the effective values of the {@linkplain TopicSetting#listed listed} settings, by their keys. */
+    /** Returns the effective values of all settings, by their keys. */
     public Map<String, String> listedConfig(Topic topic) {
-        return configs.of(topic).asMap(metadata.image().formats());
+        return configs.of(topic).asMap();
     }
 
     /**
@@ -305,16 +303,7 @@ public record Topics(
 
     /** Checks settings, and returns them as they are stored. */
     private Map<String, String> checkedConfig(String resource, Map<String, String> wanted) {
-        Map<String, String> config = TopicConfig.parse(resource, wanted, limits.maxBatchBytes());
-        if (CleanupConfig.NONE.equals(TopicSetting.CLEANUP_POLICY.text(config))) {
-            Formats.require(Formats.THIRD, metadata.image(), "A topic without a cleanup policy");
-        }
-        for (TopicSetting setting : TopicSetting.values()) {
-            if (config.containsKey(setting.key())) {
-                Formats.require(setting.formats(), metadata.image(), "The topic setting " + setting.key());
-            }
-        }
-        return config;
+        return TopicConfig.parse(resource, wanted, limits.maxBatchBytes());
     }
 
     private UUID newId() {
@@ -510,9 +499,6 @@ public record Topics(
         TopicChanges.Settings wanted = change.settings();
         Map<String, String> set = checkedConfig(topic.resource(), wanted.set());
         TopicConfig.requireKeys(topic.resource(), wanted.reset());
-        if (wanted.hasForeign()) {
-            Formats.require(Formats.SECOND, metadata.image(), "Changing Kafka-specific topic settings");
-        }
         return new Alteration(
                 topic, new TopicChanges.Settings(set, wanted.reset(), wanted.foreign(), wanted.foreignReset()));
     }
@@ -544,7 +530,6 @@ public record Topics(
         Map<Integer, Integer> epochBases = epochBases();
         List<ItemResult<Growth>> checked = ItemResult.each(increases, increase -> {
             Topic topic = partitions.topic(caller, increase.name());
-            Formats.require(Formats.SECOND, metadata.image(), "Adding partitions");
             int more = increase.count() - topic.partitions().size();
             planned.check(topic.resource(), increase.count(), more);
             planned.checkShare(caller.namespace(), more);
@@ -572,7 +557,7 @@ public record Topics(
                                                 ErrorCode.INVALID_REQUEST,
                                                 this::hasGrown),
                                         one -> current(one.topic())),
-                                begun -> reconciler.awaitAddedPartitions(begun, deadlineNanos)),
+                                begun -> reconciler.await(begun, deadlineNanos)),
                         topic -> logged("Added partitions to", live(topic))));
     }
 
@@ -580,7 +565,6 @@ public record Topics(
     public Topic setReadOnly(Caller caller, String name, boolean readOnly, long deadlineNanos) {
         return change(caller, Operation.ALTER, name, "read-only=" + readOnly).get(() -> {
             Topic topic = partitions.topic(caller, name);
-            partitions.requireFormats(Formats.THIRD, "A read-only topic");
             var unused = metadata.changeMirrors(MirrorCommands.setReadOnly(topic, readOnly));
             return live(reconciler
                     .await(List.of(current(topic)), deadlineNanos)
@@ -641,7 +625,7 @@ public record Topics(
                 ErrorCode.DEADLINE_EXCEEDED, "", "The request timed out before this topic was changed. Try again.");
         return ItemResult.together(items, all -> {
             List<ItemResult<Topic>> results = new ArrayList<>();
-            for (List<A> some : Lists.partition(all, metadata.topics().maxItems())) {
+            for (List<A> some : Lists.partition(all, TopicEntries.MAX_ITEMS)) {
                 boolean isLate = !results.isEmpty() && nanos.getAsLong() - deadlineNanos >= 0;
                 results.addAll(isLate ? Collections.nCopies(some.size(), ItemResult.failed(late)) : change.apply(some));
             }

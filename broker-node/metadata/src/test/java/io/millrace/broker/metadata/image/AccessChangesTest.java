@@ -22,7 +22,6 @@ import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -63,12 +62,6 @@ final class AccessChangesTest {
         image = changed(AccessChanges.putUser(image, user("ci", false), null));
         image = changed(AccessChanges.putToken(image, token("0011223344556677", "ci", false, 5), List.of()));
         return changed(AccessChanges.putRules(image, List.of(rule("user:ci", "orders-"), rule("role:ops", ""))));
-    }
-
-    @Test
-    void olderFormatsTakeNoUsers() {
-        Outcome outcome = AccessChanges.putUser(ClusterImageTest.formed(1), user("ann", true), null);
-        assertThat(((Outcome.Refused) outcome).fault().message()).contains("formats 2");
     }
 
     @Test
@@ -175,7 +168,7 @@ final class AccessChangesTest {
     }
 
     private static ClusterImage third() {
-        return changed(full().raiseFormats(Formats.THIRD));
+        return changed(full().raiseFormats(3));
     }
 
     private static Token child(String id, String parent) {
@@ -192,21 +185,6 @@ final class AccessChangesTest {
 
     private static ClusterImage createdAndDeleted(ClusterImage image, User user) {
         return changed(AccessChanges.removeUser(changed(AccessChanges.putUser(image, user, null)), user.name()));
-    }
-
-    @Test
-    void formats2TakeNothingThatTheirReleaseWouldRefuse() {
-        List<Function<ClusterImage, Outcome>> changes = List.of(
-                image -> AccessChanges.putUser(image, external("auth0|1", User.Method.OIDC, 0, false), null),
-                image -> AccessChanges.putUser(image, user("bob", false, "Sales Team"), null),
-                image -> AccessChanges.putUser(image, external("bob", User.Method.OIDC, 0, true), null),
-                image -> AccessChanges.putToken(image, child("a", "0011223344556677"), List.of()),
-                image -> AccessChanges.putRules(image, List.of(denial("role:/shop", "g"))),
-                image -> AccessChanges.putRules(image, List.of(denial("user:bob", "billing/eu"))));
-        for (Function<ClusterImage, Outcome> change : changes) {
-            assertThat(change.apply(full())).isInstanceOf(Outcome.Refused.class);
-            assertThat(change.apply(third())).isInstanceOf(Outcome.Changed.class);
-        }
     }
 
     @Test

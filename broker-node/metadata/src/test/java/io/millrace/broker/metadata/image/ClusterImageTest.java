@@ -172,14 +172,6 @@ public final class ClusterImageTest {
     }
 
     @Test
-    void aTopicOfKeyRangesKeepsItsPartitionsBeforeFormats3() {
-        ClusterImage image = changed(TopicChanges.create(formed(1), topic(1, "a", 1)));
-        image = changed(TopicChanges.ready(image, new UUID(2, 1)));
-        assertThat(refused(TopicChanges.addPartitions(image, new UUID(2, 1), 2, Map.of())))
-                .isEqualTo(ErrorCode.INVALID_REQUEST);
-    }
-
-    @Test
     void formatsRiseAndNeverFall() {
         ClusterImage image = formed(1);
         assertThat(image.formats()).isEqualTo(Formats.FIRST);

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /** Queues that are created with a topic of their own by one command, and deleted by one. */
 final class DeclaredQueueTest {
     private static final ClusterImage FORMED =
-            changed(ClusterImageTest.formed(2).raiseFormats(Formats.SECOND));
+            changed(ClusterImageTest.formed(2).raiseFormats(Formats.NEWEST));
     private static final NewTopic TOPIC = ClusterImageTest.topic(1, "topic", 1);
     private static final QueueEntry QUEUE = queue(1, "work");
 
@@ -81,9 +81,7 @@ final class DeclaredQueueTest {
     }
 
     @Test
-    void needsFormats2AndOnePartition() {
-        assertThat(refused(QueueChanges.declare(ClusterImageTest.formed(2), TOPIC, QUEUE)))
-                .isEqualTo(ErrorCode.INVALID_REQUEST);
+    void needsOnePartition() {
         assertThat(refused(QueueChanges.declare(FORMED, ClusterImageTest.topic(1, "topic", 2), QUEUE)))
                 .isEqualTo(ErrorCode.INVALID_REQUEST);
     }

@@ -72,12 +72,6 @@ final class ExchangeChangesTest {
     }
 
     @Test
-    void olderFormatsTakeNoExchanges() {
-        assertThat(refused(ExchangeChanges.put(ClusterImageTest.formed(1), Namespace.DEFAULT, exchange("x", false))))
-                .contains("formats 2");
-    }
-
-    @Test
     void aQueueTakesItsBindingsAndTheExchangesThatWereThereForIt() {
         ClusterImage image =
                 changed(QueueChanges.remove(full(), TOPIC, queue("q").id()));

@@ -38,7 +38,7 @@ final class NamespaceChangesTest {
             new Rule(Rule.Effect.ALLOW, "role:shops", Rule.ANY, ACME, Resource.Kind.QUEUE, "q", false, Operation.READ);
 
     private static ClusterImage empty() {
-        return changed(ClusterImageTest.formed(1).raiseFormats(Formats.SECOND));
+        return changed(ClusterImageTest.formed(1).raiseFormats(2));
     }
 
     private static NewTopic orders(UUID id, Namespace namespace) {
@@ -90,14 +90,12 @@ final class NamespaceChangesTest {
     }
 
     @Test
-    void refusesBadNamesAndOldFormats() {
+    void refusesBadNames() {
         for (String name : List.of("", ".", "..", "__own", "/a", "a b", "a\0b", "\u00e4", "a\n", "a".repeat(64))) {
             assertThat(refusal(NamespaceChanges.put(empty(), new Namespace(name))))
                     .as(name)
                     .isEqualTo(ErrorCode.INVALID_REQUEST);
         }
-        assertThat(refusal(NamespaceChanges.put(ClusterImageTest.formed(1), ACME)))
-                .isEqualTo(ErrorCode.UNSUPPORTED_VERSION);
         assertThat(refusal(NamespaceChanges.remove(empty(), Namespace.DEFAULT))).isEqualTo(ErrorCode.INVALID_REQUEST);
     }
 
@@ -142,11 +140,9 @@ final class NamespaceChangesTest {
     }
 
     @Test
-    void separatorsInANameNeedTheFourthFormats() {
+    void aNameMayContainSeparators() {
         for (String name : List.of("prod/eu", "prod:eu", "prod@eu")) {
-            assertThat(refusal(NamespaceChanges.put(changed(empty().raiseFormats(Formats.THIRD)), new Namespace(name))))
-                    .isEqualTo(ErrorCode.INVALID_REQUEST);
-            assertThat(NamespaceChanges.put(changed(empty().raiseFormats(Formats.FOURTH)), new Namespace(name)))
+            assertThat(NamespaceChanges.put(empty(), new Namespace(name)))
                     .isInstanceOf(ClusterImage.Outcome.Changed.class);
         }
     }

@@ -35,7 +35,7 @@ final class PolicyChangesTest {
     private static final Namespace SHOP = new Namespace("shop");
 
     private ClusterImage image =
-            changed(NamespaceChanges.put(changed(ClusterImageTest.formed(2).raiseFormats(Formats.FOURTH)), SHOP));
+            changed(NamespaceChanges.put(changed(ClusterImageTest.formed(2).raiseFormats(Formats.NEWEST)), SHOP));
 
     private static StoredPolicy policy(
             Kind kind, String name, String pattern, int priority, Map<String, Object> values) {
@@ -208,8 +208,6 @@ final class PolicyChangesTest {
         }
         assertThatThrownBy(() -> policy(Kind.OPERATOR, "p", "", 0, Map.of("dead-letter-exchange", "x")))
                 .hasMessageContaining("cannot set");
-        image = changed(ClusterImageTest.formed(2).raiseFormats(Formats.THIRD));
-        assertThatThrownBy(() -> put(policy(Map.of("expires", 1)))).isInstanceOf(FaultException.class);
     }
 
     @Test

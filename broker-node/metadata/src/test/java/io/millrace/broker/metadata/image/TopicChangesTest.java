@@ -2,13 +2,11 @@ package io.millrace.broker.metadata.image;
 
 import static io.millrace.broker.metadata.image.ClusterImageTest.changed;
 import static io.millrace.broker.metadata.image.ClusterImageTest.formed;
-import static io.millrace.broker.metadata.image.ClusterImageTest.refused;
 import static io.millrace.broker.metadata.image.ClusterImageTest.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.name.Namespace;
-import io.millrace.error.ErrorCode;
 import io.millrace.record.KeyRanges;
 import java.util.List;
 import java.util.Map;
@@ -16,14 +14,14 @@ import java.util.Objects;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Changes of topics that formats 3 allow. */
+/** Added partitions, and the names of topics. */
 class TopicChangesTest {
     private static final UUID ID = new UUID(2, 1);
     private static final long STEP = KeyRange.END / 1_000;
 
     private static ClusterImage grown(int from, int... counts) {
         ClusterImage image =
-                changed(TopicChanges.create(changed(formed(3).raiseFormats(Formats.THIRD)), topic(1, "a", from)));
+                changed(TopicChanges.create(changed(formed(3).raiseFormats(Formats.NEWEST)), topic(1, "a", from)));
         for (int count : counts) {
             image = changed(TopicChanges.addPartitions(changed(TopicChanges.ready(image, ID)), ID, count, Map.of()));
         }
@@ -88,13 +86,9 @@ class TopicChangesTest {
         }
     }
 
-    /** Replicas of the previous release refuse such a name, and all replicas must decide the same. */
     @Test
-    void aNameWithTwoUnderscoresNeedsFormats3() {
-        ClusterImage image = changed(formed(1).raiseFormats(Formats.SECOND));
-        assertThat(refused(TopicChanges.create(image, topic(1, "__heartbeat", 1))))
-                .isEqualTo(ErrorCode.INVALID_TOPIC_NAME);
-        assertThat(changed(TopicChanges.create(changed(image.raiseFormats(Formats.THIRD)), topic(1, "__heartbeat", 1)))
+    void aNameMayStartWithTwoUnderscores() {
+        assertThat(changed(TopicChanges.create(formed(1), topic(1, "__heartbeat", 1)))
                         .topic(ID))
                 .isNotNull();
     }

@@ -56,7 +56,7 @@ class TopicSettingTest {
     void otherSpellingsOfAChoiceHaveTheSameEffect() {
         Map<String, String> typed = Map.of("cleanup.policy", "delete, compact", "timestamp.type", "logappendtime");
         assertThat(TopicConfig.effective(TopicConfig.parse("topic:t", typed, 1 << 20), 1 << 20, Retention.FOREVER, true)
-                        .asMap(Formats.NEWEST))
+                        .asMap())
                 .containsEntry("cleanup.policy", "compact,delete")
                 .containsEntry("timestamp.type", "LogAppendTime");
     }

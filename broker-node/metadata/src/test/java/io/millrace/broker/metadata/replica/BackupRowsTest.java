@@ -10,7 +10,6 @@ import io.millrace.broker.metadata.backup.ErasedTopics.Erasure;
 import io.millrace.broker.metadata.backup.codec.BackupCodec;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.internal.v1.BackupCommand;
 import io.millrace.internal.v1.BackupRow;
@@ -33,7 +32,7 @@ final class BackupRowsTest {
     private static final UUID SECOND = new UUID(2, 2);
     private static final UUID TOPIC = new UUID(3, 3);
 
-    private final ClusterImage bare = changed(formed(1).raiseFormats(Formats.THIRD));
+    private final ClusterImage bare = changed(formed(1).raiseFormats(3));
     private final ClusterImage started = after(bare, putRepository(FIRST, 0), begin(1));
 
     private static BackupCommand.Builder command() {
@@ -126,10 +125,9 @@ final class BackupRowsTest {
     }
 
     @Test
-    void nothingIsStoredWithoutAnObjectStoreOrBeforeTheThirdFormats() {
+    void nothingIsStoredWithoutAnObjectStore() {
         assertThat(MetadataCodec.clusterRow(bare).hasBackups()).isFalse();
         assertThat(apply(bare, erased(TOPIC))).isInstanceOf(Outcome.Unchanged.class);
-        assertThat(apply(formed(1), putRepository(FIRST, 0))).isInstanceOf(Outcome.Refused.class);
     }
 
     @Test
@@ -221,9 +219,8 @@ final class BackupRowsTest {
         found.getVerifiedBuilder().getVerificationBuilder().addDamagedPacks(pack);
         BackupCommand.Builder repaired = verified(3, "");
         repaired.getVerifiedBuilder().addCleared(pack);
-        assertThat(apply(started, found)).as("before formats 4").isInstanceOf(Outcome.Refused.class);
 
-        ClusterImage sampled = after(changed(started.raiseFormats(Formats.FOURTH)), found, verified(2, ""));
+        ClusterImage sampled = after(changed(started.raiseFormats(4)), found, verified(2, ""));
 
         BackupRow row = BackupCodec.row(sampled.backups());
         assertThat(HexFormat.of().formatHex(row.toByteArray()))

@@ -34,7 +34,7 @@ final class CommandListTest {
     @Seeds(20)
     void aListChangesWhatItsCommandsChangeOneByOne(long seed) {
         Random random = new Random(seed);
-        ClusterImage begin = ClusterImageTest.changed(ClusterImageTest.formed(3).raiseFormats(Formats.SECOND));
+        ClusterImage begin = ClusterImageTest.changed(ClusterImageTest.formed(3).raiseFormats(Formats.NEWEST));
         ClusterImage alone = begin;
         ClusterImage listed = begin;
         List<Outcome> outcomesAlone = new ArrayList<>();

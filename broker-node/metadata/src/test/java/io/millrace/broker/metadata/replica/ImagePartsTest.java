@@ -106,7 +106,7 @@ class ImagePartsTest {
     @Test
     void usersAndRulesFollowInPartsOfBoundedSize() {
         ClusterImage before =
-                ClusterImageTest.changed(ClusterImageTest.formed(1).raiseFormats(Formats.SECOND));
+                ClusterImageTest.changed(ClusterImageTest.formed(1).raiseFormats(Formats.NEWEST));
         List<Rule> rules = IntStream.range(0, 9_000)
                 .mapToObj(number -> new Rule(
                         Rule.Effect.ALLOW,
@@ -137,7 +137,7 @@ class ImagePartsTest {
     @Test
     void onlyChangedExchangesFollow() {
         ClusterImage before =
-                ClusterImageTest.changed(ClusterImageTest.formed(1).raiseFormats(Formats.SECOND));
+                ClusterImageTest.changed(ClusterImageTest.formed(1).raiseFormats(Formats.NEWEST));
         ImageParts parts = new ImageParts();
         assertThat(join(parts, ImageParts.split(before, ClusterImage.EMPTY))).isEqualTo(before);
         ClusterImage image = before;

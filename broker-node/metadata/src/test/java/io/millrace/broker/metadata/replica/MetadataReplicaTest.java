@@ -37,8 +37,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 final class MetadataReplicaTest {
     private static final int CHANGES = 8;
@@ -55,9 +53,9 @@ final class MetadataReplicaTest {
         public void leadershipChanged(Leadership leadership) {}
     });
 
-    /** The release before knows no lists. */
+    /** A broker that missed the upgrade may not know lists. */
     @Test
-    void beforeFormats2EachChangeHasAnEntryAndAllWaitForTheDisksTogether() throws Exception {
+    void belowTheOldestFormatsEachChangeHasAnEntryAndAllWaitForTheDisksTogether() throws Exception {
         write(false, CHANGES);
     }
 
@@ -83,7 +81,7 @@ final class MetadataReplicaTest {
                         Time.system(),
                         timeout)) {
             replica.change(MetadataEntry.newBuilder()
-                    .setRaiseFormats(RaiseFormats.newBuilder().setFormats(Formats.SECOND)));
+                    .setRaiseFormats(RaiseFormats.newBuilder().setFormats(Formats.NEWEST)));
             SharedChanges changes =
                     new SharedChanges(MetadataShard.alone(view, replica, timeout, System::nanoTime), calls);
 
@@ -101,9 +99,8 @@ final class MetadataReplicaTest {
     }
 
     /** Each of two decisions is valid alone, but not after the other. */
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aPlacementDecisionIsMadeAgainIfAnotherWasFirst(boolean hasLists) {
+    @Test
+    void aPlacementDecisionIsMadeAgainIfAnotherWasFirst() {
         MetadataView view = new MetadataView(() -> {});
         Duration timeout = Duration.ofSeconds(20);
         MetadataMachine shown = new MetadataMachine(index, new MetadataMachine.Events() {
@@ -128,7 +125,7 @@ final class MetadataReplicaTest {
             for (int id = 1; id <= 3; id++) {
                 brokers.register(BrokerEntry.of(id, 1, "", "host", id, null));
             }
-            brokers.raiseFormats(hasLists ? Formats.THIRD : Formats.SECOND);
+            brokers.raiseFormats(Formats.NEWEST);
             PlacementUpdate outdated = PlacementUpdate.of(metadata.image())
                     .withState(1, BrokerEntry.State.DRAINING)
                     .withReplicas(Map.of(1, List.of(2)));
@@ -181,7 +178,7 @@ final class MetadataReplicaTest {
                                 MetadataEntry.newBuilder()
                                         .setFormat(1)
                                         .setRaiseFormats(
-                                                RaiseFormats.newBuilder().setFormats(Formats.SECOND))
+                                                RaiseFormats.newBuilder().setFormats(Formats.NEWEST))
                                         .build()
                                         .toByteArray(),
                                 0,

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
 import io.millrace.broker.metadata.image.ClusterImageTest;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.KeyRange;
 import io.millrace.broker.metadata.image.NamespaceChanges;
 import io.millrace.broker.metadata.image.Placement;
@@ -44,7 +43,7 @@ final class MirrorEntriesTest {
     private static final Map<String, String> WEEK = Map.of("retention.millis", "604800000");
 
     private final List<String> written = new ArrayList<>();
-    private ClusterImage image = changed(formed(2).raiseFormats(Formats.THIRD));
+    private ClusterImage image = changed(formed(2).raiseFormats(3));
 
     private static Shape shape(int partitions, Map<String, String> config, int epochBase) {
         return new Shape(KeyRange.divide(partitions), config, epochBase);
@@ -270,12 +269,5 @@ final class MirrorEntriesTest {
                 new LinkEntry("old", "kafka", "a", shop, List.of("*"), List.of(), "", false), null));
 
         assertThat(code(NamespaceChanges.remove(image, shop))).isEqualTo(ErrorCode.NAMESPACE_NOT_EMPTY);
-    }
-
-    @Test
-    void nothingIsWrittenBeforeTheThirdFormat() {
-        image = changed(formed(2).raiseFormats(Formats.SECOND));
-
-        assertThat(decide(MirrorCommands.putLink(LINK, null))).isInstanceOf(Outcome.Refused.class);
     }
 }

@@ -2,7 +2,6 @@ package io.millrace.broker.metadata.replica;
 
 import static io.millrace.broker.metadata.image.ClusterImageTest.changed;
 import static io.millrace.broker.metadata.image.ClusterImageTest.formed;
-import static io.millrace.broker.metadata.image.ClusterImageTest.registered;
 import static io.millrace.broker.metadata.image.ClusterImageTest.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -56,7 +55,7 @@ final class QuotaRowsTest {
             OptionalLong.of(1L << 40));
 
     private final ClusterImage bare =
-            changed(NamespaceChanges.put(changed(formed(2).raiseFormats(Formats.THIRD)), ACME));
+            changed(NamespaceChanges.put(changed(formed(2).raiseFormats(Formats.NEWEST)), ACME));
     private final ClusterImage limited = changed(apply(bare, ALL));
 
     private static byte[] entry(Map<QuotaKey, OptionalLong> changes) {
@@ -111,7 +110,6 @@ final class QuotaRowsTest {
     @Test
     void invalidChangesAreRefusedAsAWhole() {
         assertThat(apply(limited, ALL)).isInstanceOf(Outcome.Unchanged.class);
-        assertThat(fault(apply(registered(), ALL)).message()).contains("cluster finalize");
         Map.of(
                         IN,
                         0,

@@ -10,7 +10,6 @@ import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.Topic;
@@ -44,7 +43,7 @@ final class RestoreEntriesTest {
     private static final UUID TOPIC = new UUID(2, 2);
     private static final UUID REPOSITORY = new UUID(3, 3);
 
-    private final ClusterImage empty = changed(formed(2).raiseFormats(Formats.THIRD));
+    private final ClusterImage empty = changed(formed(2).raiseFormats(3));
     private final MetadataView view = new MetadataView(() -> {});
     private final List<String> written = new ArrayList<>();
     private final MetadataShard metadata = MetadataShard.inCluster(
@@ -186,7 +185,7 @@ final class RestoreEntriesTest {
     @Test
     void theThirdFormatMovesProducerIdsToTheRangeOfTheCluster() {
         MetadataView old = new MetadataView(() -> {});
-        old.offer(changed(formed(2).raiseFormats(Formats.SECOND)));
+        old.offer(changed(formed(2).raiseFormats(2)));
         ProducerIds ids = new ProducerIds(MetadataShard.inCluster(
                 old,
                 entry -> {
@@ -200,7 +199,7 @@ final class RestoreEntriesTest {
                 System::nanoTime));
         assertThat(ids.next(Caller.BROKER)).isZero();
 
-        old.offer(changed(old.image().raiseFormats(Formats.THIRD)));
+        old.offer(changed(old.image().raiseFormats(3)));
 
         assertThat(List.of(ids.next(Caller.BROKER), ids.next(Caller.BROKER))).containsExactly(2L << 34, (2L << 34) + 1);
     }

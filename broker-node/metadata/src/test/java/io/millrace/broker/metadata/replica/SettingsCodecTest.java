@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 /** The encoded settings of a declare have the meaning of protobuf's maps. */
 final class SettingsCodecTest {
     private static final ClusterImage FORMED =
-            changed(ClusterImageTest.formed(2).raiseFormats(Formats.SECOND));
+            changed(ClusterImageTest.formed(2).raiseFormats(Formats.NEWEST));
     private static final QueueEntry QUEUE =
             new QueueEntry(new UUID(3, 1), "work", QueueEntry.State.LIVE, true, QueueEntry.Settings.DEFAULT);
     private static final List<String> TEXTS = List.of("", "a", "b", "Größe", "队列", "x".repeat(300));

@@ -8,7 +8,6 @@ import io.millrace.broker.metadata.image.BrokerTransitions;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
 import io.millrace.broker.metadata.image.ClusterImageTest;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicChanges;
@@ -47,7 +46,7 @@ final class LayoutChangesTest {
     @BeforeEach
     void form() {
         apply(BrokerTransitions.register(ClusterImageTest.formed(3), broker(1)));
-        apply(image.raiseFormats(Formats.THIRD));
+        apply(image.raiseFormats(3));
     }
 
     private static BrokerEntry broker(int id) {
@@ -244,7 +243,7 @@ final class LayoutChangesTest {
     void topicsOfEarlierFormatsAreExcludedExceptThoseOfQueues() {
         ClusterImage old = changed(TopicChanges.create(ClusterImageTest.formed(1), ClusterImageTest.topic(1, "a", 1)));
         old = changed(TopicChanges.create(old, ClusterImageTest.topic(2, "b", 1).forQueue()));
-        assertThat(changed(old.raiseFormats(Formats.THIRD)).topicsByName(Namespace.DEFAULT))
+        assertThat(changed(old.raiseFormats(3)).topicsByName(Namespace.DEFAULT))
                 .extracting(Topic::balance)
                 .containsExactly(Balance.UPGRADED, Balance.ON);
     }

@@ -26,7 +26,7 @@ class EpochBasesTest {
         Random random = new Random(seed);
         long[] terms = new long[SHARDS + 1];
         Arrays.fill(terms, 1);
-        ClusterImage image = changed(formed(SHARDS).raiseFormats(Formats.THIRD));
+        ClusterImage image = changed(formed(SHARDS).raiseFormats(Formats.NEWEST));
         long highest = 0;
         for (int round = 0; round < 100; round++) {
             Map<Integer, Integer> bases = EpochBases.of(image, shard -> terms[shard]);
@@ -51,16 +51,14 @@ class EpochBasesTest {
     }
 
     @Test
-    void olderFormatsAndNewClustersHaveNoBases() {
-        assertThat(EpochBases.of(changed(formed(SHARDS).raiseFormats(Formats.SECOND)), shard -> 9))
-                .isEmpty();
-        assertThat(EpochBases.of(changed(formed(SHARDS).raiseFormats(Formats.THIRD)), shard -> 1))
+    void newClustersHaveNoBases() {
+        assertThat(EpochBases.of(changed(formed(SHARDS).raiseFormats(Formats.NEWEST)), shard -> 1))
                 .isEmpty();
     }
 
     @Test
     void aNewPartitionCanMoveHoweverManyOthersHaveMoved() {
-        ClusterImage image = changed(formed(SHARDS).raiseFormats(Formats.THIRD));
+        ClusterImage image = changed(formed(SHARDS).raiseFormats(Formats.NEWEST));
         ClusterImage worn = image.next()
                 .layout(image.layout().withEpochFloor(Long.MAX_VALUE))
                 .build();

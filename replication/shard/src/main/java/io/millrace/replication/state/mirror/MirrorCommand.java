@@ -12,7 +12,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.ToIntFunction;
 
-/** The commands of read-only topics and mirrors. They need formats 3. */
+/** The commands of read-only topics and mirrors. */
 public sealed interface MirrorCommand<R extends CommandResult> extends ShardCommand.Mirroring<R> {
     /** The size at which commands are split, so that each fits into an entry's header. */
     int MAX_BYTES = 64 << 10;

@@ -20,7 +20,7 @@ public sealed interface QueueChange {
      * Creates the queue's state on this partition; if the state exists, nothing changes. Answers
      * {@link QueueResult.Attached}.
      *
-     * @param offset if present, the queue starts at the nearest offset of the log instead; needs formats 4
+     * @param offset if present, the queue starts at the nearest offset of the log instead
      */
     record Attach(boolean atStart, OptionalLong offset) implements QueueChange {
         /** Starts at the log start, or else at the last stable offset. */
@@ -36,7 +36,7 @@ public sealed interface QueueChange {
     /**
      * Deletes all state of the queue on the partition. Answers {@link QueueResult.Detached}.
      *
-     * @param keepsDead a partition with dead records is unchanged, and answers {@link QueueResult.DeadLeft}; needs formats 4
+     * @param keepsDead a partition with dead records is unchanged, and answers {@link QueueResult.DeadLeft}
      */
     record Detach(boolean keepsDead) implements QueueChange {
         public Detach() {
@@ -46,13 +46,13 @@ public sealed interface QueueChange {
 
     /**
      * Discards all state of the queue on the partition, and starts again at the nearest offset of the log. The leader
-     * must not be delivering. Answers {@link QueueResult.Attached}. Needs formats 3.
+     * must not be delivering. Answers {@link QueueResult.Attached}.
      */
     record Reset(long to) implements QueueChange {}
 
     /**
      * Replaces all state of the queue on a mirrored partition by that of its source. The leader must not be delivering.
-     * Answers {@link QueueResult.Imported}. Needs formats 3.
+     * Answers {@link QueueResult.Imported}.
      *
      * @param low records below it are finished, unless they are listed. It is limited to the log's offsets
      * @param records waiting and dead records; those at or above the mark are ignored
@@ -100,7 +100,7 @@ public sealed interface QueueChange {
      * @param delayed records that were never delivered and must not be delivered before they are due: each gets a row
      * @param first records that are delivered for the first time, and the previous horizon. This changes no row:
      *     replicas keep it in memory for the next leader
-     * @param writesRuns a wide hole takes one row, instead of one for each 1,024 offsets; needs formats 4
+     * @param writesRuns a wide hole takes one row, instead of one for each 1,024 offsets
      */
     record Lease(
             long horizon,
@@ -144,11 +144,11 @@ public sealed interface QueueChange {
      * Ends leases. Answers {@link QueueResult.Settled}.
      *
      * @param maxFailures a record with this number of failures is dead; 0: no limit
-     * @param firstRank the {@link QueueRecord#rank} of the first settlement, from which the others count up; needs formats 4. 0: none
+     * @param firstRank the {@link QueueRecord#rank} of the first settlement, from which the others count up. 0: none
      */
     record Settle(List<Settlement> settlements, int maxFailures, boolean survivesPurge, long firstRank)
             implements QueueChange {
-        /** @param survivesPurge a record that was leased during a purge returns as any other; needs formats 3 */
+        /** @param survivesPurge a record that was leased during a purge returns as any other */
         public Settle {
             settlements = List.copyOf(settlements);
         }
@@ -234,8 +234,8 @@ public sealed interface QueueChange {
      * Discards all waiting records below an offset. Workers may finish the records that they hold a lease on, but those
      * are not retried. Answers {@link QueueResult.Purged}.
      *
-     * @param keepsDelayed delayed records stay if they have a row, and are not due yet; needs formats 3
-     * @param writesRuns as in a {@link Lease}; needs formats 4
+     * @param keepsDelayed delayed records stay if they have a row, and are not due yet
+     * @param writesRuns as in a {@link Lease}
      */
     record Purge(long to, boolean keepsDelayed, boolean writesRuns) implements QueueChange {
         public Purge(long to) {
@@ -273,7 +273,7 @@ public sealed interface QueueChange {
     /**
      * Discards dead and expired records permanently. Answers {@link QueueResult.Forgotten}.
      *
-     * @param countsAsExpired retention has deleted the records; needs formats 4
+     * @param countsAsExpired retention has deleted the records
      */
     record Forget(List<Long> offsets, boolean countsAsExpired) implements QueueChange {
         public Forget(List<Long> offsets) {
@@ -296,7 +296,7 @@ public sealed interface QueueChange {
         TIME_OVER(1, QueueRecord.State.EXPIRED),
         /** The queue exceeded its maximum length. */
         TOO_MANY(2, QueueRecord.State.DEAD),
-        /** The record was a dead letter, and its source queue has a copy or a user discarded it. Needs formats 3. */
+        /** The record was a dead letter, and its source queue has a copy or a user discarded it. */
         RETURNED_TO_SOURCE(3, QueueRecord.State.DEAD);
 
         private final int number;

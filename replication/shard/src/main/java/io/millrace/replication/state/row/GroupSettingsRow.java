@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 
 /**
  * Rows of COORDINATOR, version 1: {@code 'O' group 16 B} → names and values in turn (each: length u16, UTF-8), sorted by
- * name. A group without settings has no row. Needs formats 3.
+ * name. A group without settings has no row.
  */
 public final class GroupSettingsRow {
     private static final byte PREFIX = 'O';

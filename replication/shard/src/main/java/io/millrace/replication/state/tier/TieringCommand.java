@@ -5,7 +5,7 @@ import io.millrace.replication.state.ShardCommand;
 import io.millrace.storage.index.ExtentRow;
 import java.util.List;
 
-/** The commands of backups and tiered storage. They need formats 3, and only the shard's leader issues them. */
+/** The commands of backups and tiered storage. Only the shard's leader issues them. */
 public sealed interface TieringCommand<R extends CommandResult> extends ShardCommand.Tiering<R> {
     /** Maximum number of blocks in a command. Writes wait for its apply, which then takes about 10 ms. */
     int MAX_BLOCKS = 200;
@@ -91,7 +91,7 @@ public sealed interface TieringCommand<R extends CommandResult> extends ShardCom
 
     /**
      * Replaces each offloaded block by one local extent, and keeps it as an uploaded block. A block is skipped if its row
-     * has changed. The payload has the bytes of all blocks. It needs formats 4.
+     * has changed. The payload has the bytes of all blocks.
      */
     record RecallBlocks(List<ExtentRow> blocks) implements TieringCommand<BlocksChanged> {
         public RecallBlocks {
