@@ -1,8 +1,7 @@
 // Uses the console of broker 1 in a new cluster of three, while brokers are killed.
-// It prints "kill ID", "start ID" or "upgrade ID", and its caller responds with a line when that is done.
+// It prints "kill ID" or "start ID", and its caller responds with a line when that is done.
 //
 //   node cluster.js http://localhost:7071 /tmp/pictures
-//     --upgrade   brokers 2 and 3 run the last release
 
 import { createInterface } from 'node:readline';
 import { act, base64, buttonIn, call, go, inspect, inspectAll, onPage, row, until, withBrowser } from './support.js';
@@ -82,28 +81,7 @@ async function restartOwnBroker(page) {
   await until('no message is lost', () => kept.size === DEAD_LETTERS);
 }
 
-async function duringUpgrade(page) {
-  await go(page, '#/clients');
-  await page.getByText('This list lacks brokers 2, 3').waitFor();
-  await go(page, '#/topic/orders/records?text=first');
-  await page.getByText('Found 6 in 6 of 6 records').waitFor();
-  await inspectAll(page, LISTS, 'upgrade-');
-  for (const name of ['queue', 'brokers', 'broker']) {
-    await go(page, PAGES[name]);
-    await inspect(page, `upgrade-${name}`);
-  }
-}
-
-async function finalize(page) {
-  for (const id of [2, 3]) await broker(`upgrade ${id}`);
-  await go(page, '#/brokers');
-  await act(buttonIn(page, 'Finalize upgrade'), { effect: 'formats 2 to 4', command: 'millrace cluster finalize', confirm: 'finalize' });
-  await inspectAll(page, { clients: '#/clients' }, 'finalized-');
-  await page.getByText('This list lacks').waitFor({ state: 'detached' });
-}
-
 await withBrowser(async (browser) => {
-  if (process.argv[4] === '--upgrade') return onPage(browser, 'desktop', createObjects, duringUpgrade, finalize);
   const { TASKS } = await import('./tasks.js');
   await onPage(browser, 'desktop', createObjects, healthy, ...TASKS, loseBroker, brokerIsDown);
   await onPage(browser, 'phone', brokerIsDown);

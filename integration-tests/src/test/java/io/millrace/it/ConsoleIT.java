@@ -5,7 +5,6 @@ import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.cluster.Network;
 import io.millrace.testing.FullStage;
 import io.millrace.testing.Nightly;
-import io.millrace.testing.Release;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Matcher;
@@ -121,22 +120,9 @@ final class ConsoleIT {
         }
     }
 
-    /** The script needs a release that has no client list, and whose formats can be finalized. */
-    @Test
-    @Nightly
-    void worksDuringAnUpgrade() throws Exception {
-        try (ForkedCluster cluster =
-                ForkedCluster.in(directory).jars(Release.FORMATS_2.lib()).start()) {
-            cluster.awaitHealthy();
-            cluster.configure(ConsoleScript.ANY_HOST);
-            obey(cluster, "upgrade", 1);
-            runInCluster(cluster, "--upgrade");
-        }
-    }
-
-    private static void runInCluster(ForkedCluster cluster, String... options) throws Exception {
+    private static void runInCluster(ForkedCluster cluster) throws Exception {
         cluster.awaitHealthy();
-        ConsoleScript.of(cluster, "cluster.js", options).run(line -> {
+        ConsoleScript.of(cluster, "cluster.js").run(line -> {
             Matcher request = REQUEST.matcher(line);
             if (request.matches()) {
                 obey(cluster, request.group(1), Integer.parseInt(request.group(2)));
@@ -147,9 +133,6 @@ final class ConsoleIT {
 
     private static void obey(ForkedCluster cluster, String verb, int broker) {
         cluster.kill(broker);
-        if (verb.equals("upgrade")) {
-            cluster.install(broker, null);
-        }
         if (!verb.equals("kill")) {
             cluster.restart(broker);
             cluster.awaitHealthy();

@@ -3,14 +3,15 @@ package io.millrace.testing;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The earlier releases, named after the newest stored formats that each can write. */
+/** The earlier releases, oldest first. Only tests with {@link Nightly} may use another one than {@link #LATEST}. */
 public enum Release {
-    FORMATS_1("8d24c89"),
-    FORMATS_2("c6585493"),
-    FORMATS_3("3ca53bee"),
-    FORMATS_4("19c9c28ef");
+    V0_1("8d24c89"),
+    V0_2("c6585493"),
+    V0_3("3ca53bee"),
+    V0_4("19c9c28ef"),
+    V0_5("f11cddbc0");
 
-    public static final Release LATEST = FORMATS_4;
+    public static final Release LATEST = V0_5;
 
     private final String commit;
 

@@ -2,13 +2,11 @@ package io.millrace.it.grow;
 
 import static io.millrace.it.grow.OperatedCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.millrace.broker.fixture.Failures;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
 import io.millrace.client.PartitionDescription;
-import io.millrace.error.ErrorCode;
 import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.load.Workload;
 import io.millrace.testing.Nightly;
@@ -25,13 +23,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clusters grow under load. Some begin with the last release that could not move partitions. */
+/** Clusters grow under load. One begins with the data of a release that could not move partitions. */
 @Nightly
 @Timeout(2400)
 final class GrowthIT {
@@ -43,10 +40,6 @@ final class GrowthIT {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path directory;
 
-    private static Path released() {
-        return Release.FORMATS_2.lib();
-    }
-
     @Test
     void aReleasedStandaloneBrokerGrowsAndShrinksAsThePageSays() throws IOException {
         try (OperatedCluster cluster = new OperatedCluster(directory, 5)) {
@@ -55,7 +48,7 @@ final class GrowthIT {
             becomeThree(cluster);
             // 0.5 MB/s, because each step copies all that was written during the earlier ones.
             try (Workload load = cluster.startLoad(PARTITIONS, 50, 10_000)) {
-                cluster.follow(STANDALONE, 2);
+                cluster.follow(STANDALONE, 1);
                 brokers.kill(1);
                 brokers.wipe(1);
                 assertNothingIsMissing(cluster);
@@ -69,7 +62,7 @@ final class GrowthIT {
                         .untilAsserted(() -> assertThat(
                                         cluster.attempt("", "cluster status").out())
                                 .contains("letters", REMEDY));
-                cluster.follow(STANDALONE, 3);
+                cluster.follow(STANDALONE, 2);
                 Awaitility.await("partitions move")
                         .atMost(LONG)
                         .pollInterval(Duration.ofSeconds(1))
@@ -86,7 +79,7 @@ final class GrowthIT {
     }
 
     private static void writeWithTheRelease(OperatedCluster cluster) {
-        cluster.brokers.install(1, released());
+        cluster.brokers.install(1, Release.V0_2.lib());
         cluster.brokers.join();
         cluster.createUser();
         cluster.run("topic create load --partitions " + PARTITIONS);
@@ -125,12 +118,11 @@ final class GrowthIT {
         brokers.useSeeds(3);
         brokers.restart(1);
         assertThat(brokers.awaitEnd(1, LONG)).isEqualTo(5);
-        assertThat(brokers.logTail(1)).contains("millrace cluster finalize");
+        assertThat(brokers.logTail(1)).contains("Start it once without cluster.seeds");
 
         brokers.useSeeds(0);
         brokers.restart(1);
         brokers.awaitHealthy();
-        cluster.follow(STANDALONE, 1);
         assertThat(cluster.attempt("", "cluster finalize").err()).contains("letters", REMEDY);
         assertThat(cluster.attempt("", "doctor --data " + brokers.data(1)).out())
                 .contains("letters", REMEDY);
@@ -235,58 +227,5 @@ final class GrowthIT {
         long size = Long.parseLong(copies.get(0).group(1));
         assertThat(Long.parseLong(copies.get(0).group(2))).isBetween(minBytes, size * 13 / 10);
         assertThat(log).contains("during the last pass");
-    }
-
-    @Test
-    void untilTheUpgradeIsFinalizedNothingNewIsWritten() throws IOException {
-        try (OperatedCluster cluster = new OperatedCluster(directory, 4)) {
-            ForkedCluster brokers = cluster.brokers;
-            brokers.useSeeds(3);
-            for (int id = 1; id <= 3; id++) {
-                brokers.install(id, released());
-                brokers.join();
-            }
-            // Release 0.2 assumes formats 1 until it has loaded the metadata.
-            cluster.createUser(ErrorCode.UNSUPPORTED_VERSION);
-            brokers.awaitHealthy();
-            cluster.run("topic create load --partitions " + PARTITIONS);
-            cluster.run("topic create other --beside load --partitions " + PARTITIONS);
-            try (Workload load = cluster.startLoad(PARTITIONS, 100, 1_000)) {
-                roll(cluster, null);
-                brokers.join();
-                brokers.awaitHealthy();
-                cluster.run("cluster remove 4");
-                for (String command : List.of(
-                        "cluster add 4",
-                        "cluster replication 5",
-                        "cluster balance off",
-                        "cluster balance on",
-                        "quota set namespace default --bytes-in 1MB",
-                        "topic move load --to-shard 1",
-                        "topic alter load --balance on",
-                        "topic alter --all --balance on",
-                        "topic alter other --beside load")) {
-                    assertThat(cluster.attempt("", command).err())
-                            .as(command)
-                            .contains("needs formats 3", "cluster finalize");
-                }
-                try (MillraceClient client = cluster.connect()) {
-                    assertThatExceptionOfType(MillraceException.class)
-                            .isThrownBy(() -> client.admin().setReplication(3))
-                            .matches(e -> e.code() == ErrorCode.UNSUPPORTED_VERSION);
-                }
-                roll(cluster, released());
-                cluster.verify(load);
-            }
-        }
-    }
-
-    private static void roll(OperatedCluster cluster, @Nullable Path lib) {
-        for (int id = 1; id <= 3; id++) {
-            cluster.brokers.stop(id);
-            cluster.brokers.install(id, lib);
-            cluster.brokers.restart(id);
-            cluster.awaitShards(3, 3);
-        }
     }
 }

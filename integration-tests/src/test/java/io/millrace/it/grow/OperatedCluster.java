@@ -85,18 +85,13 @@ final class OperatedCluster implements AutoCloseable {
                 login(ClientConfig.builder().bootstrap(brokers.bootstrap())).build());
     }
 
-    /**
-     * Creates the user of all clients, with the token that broker 1 writes for its first administrator.
-     *
-     * @param whileForming further errors that the brokers may return until the cluster has formed
-     */
-    void createUser(ErrorCode... whileForming) {
+    /** Creates the user of all clients, with the token that broker 1 writes for its first administrator. */
+    void createUser() {
         Awaitility.await("a user")
                 .atMost(Duration.ofMinutes(3))
                 .pollInterval(Duration.ofSeconds(1))
                 // A broker that starts writes a new admin.token.
                 .ignoreExceptionsMatching(Failures.retriableOr(ErrorCode.UNAUTHENTICATED)
-                        .or(Failures.retriableOr(whileForming))
                         .or(NoSuchFileException.class::isInstance))
                 .untilAsserted(() -> {
                     Properties first = new Properties();

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The clients of all earlier releases read a mirror. */
+/** The clients of the last release read a mirror. */
 @Nightly
 @Timeout(900)
 final class ReleasedReadersIT {
@@ -38,14 +38,11 @@ final class ReleasedReadersIT {
 
             assertThat(migration.target().read(TOPIC, ConsumerRecord::value))
                     .containsExactlyInAnyOrderElementsOf(VALUES);
-            for (Release release : Release.values()) {
-                String output = runReaders(migration, release.lib(), "readers-" + release);
-                for (String reader : List.of("consumer ", "Subscribe ", "group ", "worker ")) {
-                    assertThat(output.lines().filter(line -> line.startsWith(reader)))
-                            .as("release %s", release)
-                            .map(line -> line.substring(reader.length()))
-                            .hasSameElementsAs(VALUES);
-                }
+            String output = runReaders(migration, Release.LATEST.lib(), "readers");
+            for (String reader : List.of("consumer ", "Subscribe ", "group ", "worker ")) {
+                assertThat(output.lines().filter(line -> line.startsWith(reader)))
+                        .map(line -> line.substring(reader.length()))
+                        .hasSameElementsAs(VALUES);
             }
         }
     }

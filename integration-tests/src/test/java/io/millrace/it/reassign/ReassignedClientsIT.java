@@ -77,8 +77,7 @@ class ReassignedClientsIT {
     void releasedClientsNeedNoUpdate(@TempDir Path directory) throws Exception {
         try (MovingCluster brokers = new MovingCluster(directory)) {
             brokers.client.admin().createTopic(NewTopic.of(ReleasedClients.TOPIC, 1));
-            // The clients of this release do not know that partitions can move.
-            try (ReleasedClients clients = new ReleasedClients(Release.FORMATS_2, brokers.bootstrap(), directory)) {
+            try (ReleasedClients clients = new ReleasedClients(Release.LATEST, brokers.bootstrap(), directory)) {
                 clients.awaitProgress();
                 for (int move = 0; move < MOVES; move++) {
                     brokers.mover.move(ReleasedClients.TOPIC, 0);

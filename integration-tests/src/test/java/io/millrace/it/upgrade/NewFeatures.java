@@ -29,6 +29,7 @@ import io.millrace.client.TopicPartition;
 import io.millrace.client.Transactions;
 import io.millrace.error.ErrorCode;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,7 +38,7 @@ import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.function.Executable;
 
-/** Uses each feature of formats 3 once, on the data of the earlier release. */
+/** Stores data with the earlier release, and then uses the features of this build on it. */
 final class NewFeatures {
     private final UpgradedCluster cluster;
     private final MillraceClient client;
@@ -60,7 +61,7 @@ final class NewFeatures {
         } else {
             StoredData.commit(client, KafkaFeatures.GROUP);
         }
-        if (cluster.hadFormats3()) {
+        if (cluster.hadBackups()) {
             // Later backups, restores and offloaded reads then depend on objects that the release has written.
             awaitBackups(client).create();
         }
@@ -68,6 +69,22 @@ final class NewFeatures {
 
     void assertDataUnchanged() {
         stored.assertUnchanged(client);
+    }
+
+    /** Restores the newest restore point of an object store into a new broker. */
+    void assertRestored(Path store) {
+        try (TestBroker broker = start("restored-" + store.getFileName(), "object-store.url=" + store);
+                MillraceClient copy = connect(broker)) {
+            restore(copy, Restore.cluster());
+            stored.assertUnchanged(copy);
+        }
+    }
+
+    /** Uses only the stored state that {@link #assertDataUnchanged} does not cover. Cannot precede {@link #useAll}. */
+    void useKafkaAndAmqp() {
+        assertAll(
+                step("Kafka's consumer protocol and transactions", kafka::continueGroupInTransactions),
+                step("AMQP exchanges and the management API", amqp::routeToStoredQueue));
     }
 
     /** Continues after a failure, and reports all of them. The steps that change the stored data come last. */
@@ -151,7 +168,7 @@ final class NewFeatures {
                                 .toList(),
                         ids -> !ids.isEmpty())
                 .get(0);
-        for (String topic : List.of("orders", "jobs", UpgradeIT.LOAD)) {
+        for (String topic : List.of("orders", "jobs", UpgradedCluster.LOAD)) {
             cluster.run("topic move " + topic + " -p 0 --to-shard " + added);
             assertThat(admin.describeTopic(topic).partitions().get(0).shard()).isEqualTo(added);
         }
@@ -167,11 +184,7 @@ final class NewFeatures {
 
     private void restore() {
         awaitBackups(client).create();
-        try (TestBroker broker = start("restored", cluster.storeSetting());
-                MillraceClient copy = connect(broker)) {
-            restore(copy, Restore.cluster());
-            stored.assertUnchanged(copy);
-        }
+        assertRestored(cluster.store());
         restore(client, Restore.topic("orders", "restored"));
         stored.assertOrders(client, "restored");
     }

@@ -1,15 +1,20 @@
 package io.millrace.it.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.contentOf;
 
 import io.millrace.client.ClientConfig;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.NewTopic;
+import io.millrace.it.check.HistoryChecker;
 import io.millrace.it.cluster.CliTool;
 import io.millrace.it.cluster.ForkedCluster;
+import io.millrace.it.load.Workload;
 import io.millrace.testing.FreePorts;
 import io.millrace.testing.Release;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,14 +25,27 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.jspecify.annotations.Nullable;
 
-/** Three brokers on loopback that begin with an earlier release, and room for a fourth. Used by one thread. */
+/** Brokers on loopback that begin with an earlier release, and room for four. Used by one thread. */
 final class UpgradedCluster implements AutoCloseable {
     static final ConditionFactory EVENTUALLY = Awaitility.await()
             .atMost(Duration.ofMinutes(3))
             .pollInterval(Duration.ofMillis(100))
             .pollInSameThread();
 
+    static final int PARTITIONS = 6;
+
+    /** The topic of the load that runs during an upgrade. */
+    static final String LOAD = "t";
+
+    /** Records per second. */
+    private static final int RATE = 30;
+
+    private static final int PRODUCERS = 2;
     private static final int CAPACITY = 4;
+    private static final Duration RECOVERY = Duration.ofSeconds(60);
+
+    /** The exit code of a broker that must not run with its data directory, or beside the other brokers. */
+    private static final int REFUSED = 5;
 
     final ForkedCluster brokers;
     final MillraceClient client;
@@ -38,35 +56,43 @@ final class UpgradedCluster implements AutoCloseable {
     private final List<Integer> kafkaPorts = FreePorts.take(CAPACITY);
     private final List<Integer> amqpPorts = FreePorts.take(CAPACITY);
     private final List<Integer> managementPorts = FreePorts.take(CAPACITY);
-    private boolean servesAllProtocols;
 
-    UpgradedCluster(Path directory, Release release) throws IOException {
+    /** @param size 1 for a standalone broker */
+    UpgradedCluster(Path directory, Release release, int size) throws IOException {
         this.release = release;
         this.directory = directory;
-        Files.createDirectories(directory.resolve("store"));
+        Files.createDirectories(store());
         Files.createDirectories(directory.resolve("sources"));
         brokers = ForkedCluster.in(directory)
                 .brokers(0)
                 .capacity(CAPACITY)
                 .onLoopback()
                 .start();
-        brokers.useSeeds(3);
-        servesAllProtocols = hadAllProtocols();
-        for (int id = 1; id <= 3; id++) {
-            install(id, release);
-            brokers.join();
-        }
+        brokers.useSeeds(size == 1 ? 0 : size);
         client = connect(brokers.bootstrap());
+        try {
+            for (int id = 1; id <= size; id++) {
+                install(id, release);
+                brokers.join();
+            }
+            brokers.awaitHealthy();
+        } catch (RuntimeException e) {
+            close();
+            throw e;
+        }
     }
 
     /** Whether the earlier release serves Kafka and AMQP clients. */
     boolean hadAllProtocols() {
-        return release.compareTo(Release.FORMATS_2) >= 0;
+        return isAtLeast(release, Release.V0_2);
     }
 
-    /** Whether the earlier release has backups, links, the management API and the inspection of records. */
-    boolean hadFormats3() {
-        return release.compareTo(Release.FORMATS_3) >= 0;
+    boolean hadBackups() {
+        return isAtLeast(release, Release.V0_3);
+    }
+
+    private static boolean isAtLeast(@Nullable Release build, Release oldest) {
+        return build == null || build.compareTo(oldest) >= 0;
     }
 
     static MillraceClient connect(String bootstrap) {
@@ -84,34 +110,79 @@ final class UpgradedCluster implements AutoCloseable {
     void install(int id, @Nullable Release build) {
         brokers.install(id, build == null ? null : build.lib());
         List<String> settings = new ArrayList<>();
-        if (servesAllProtocols) {
+        if (isAtLeast(build, Release.V0_2)) {
             settings.addAll(List.of("kafka.port=" + kafkaPorts.get(id - 1), "amqp.port=" + amqpPort(id)));
         }
-        if (build == null || hadFormats3()) {
-            settings.addAll(List.of("amqp.management-port=" + managementPort(id), storeSetting(), sourcesSetting()));
+        if (isAtLeast(build, Release.V0_3)) {
+            settings.addAll(List.of("amqp.management-port=" + managementPort(id), "object-store.url=" + store(), sourcesSetting()));
             // With the default, the balancer waits about 20 s after each partition that it moves to a new broker.
             settings.add("cluster.balance-delay=30s");
         }
         brokers.configure(id, settings);
     }
 
-    /** A cluster reports a problem while only some brokers have a Kafka port, so this is a step after the upgrade. */
-    void enableAllProtocols() {
-        if (servesAllProtocols) {
-            return;
-        }
-        servesAllProtocols = true;
-        for (int id : brokers.ids()) {
-            brokers.stop(id);
-            install(id, null);
-            brokers.restart(id);
-            brokers.awaitReady(id);
-        }
+    /** Starts a stopped broker with a release, as for {@link #install}, and waits for nothing. */
+    void start(int id, @Nullable Release build) {
+        install(id, build);
+        brokers.restart(id);
+    }
+
+    /** Starts all stopped brokers together, and waits until the cluster is whole. */
+    void startAll(@Nullable Release build) {
+        brokers.ids().forEach(id -> start(id, build));
         brokers.awaitWhole();
     }
 
-    String storeSetting() {
-        return "object-store.url=" + directory.resolve("store");
+    /** Starts a stopped broker with a release that must exit, and returns the end of its log. */
+    String refusal(int id, @Nullable Release build) {
+        start(id, build);
+        int exitCode = brokers.awaitEnd(id, RECOVERY);
+        assertThat(exitCode).as("the exit code after:%n%s", brokers.logTail(id)).isEqualTo(REFUSED);
+        return brokers.logTail(id);
+    }
+
+    int formats() {
+        return brokers.awaitDescription().formats();
+    }
+
+    String log(int id) {
+        return contentOf(brokers.log(id).toFile(), StandardCharsets.UTF_8);
+    }
+
+    Workload startLoad() {
+        return startLoad(LOAD, RATE);
+    }
+
+    /** @param rate records per second */
+    Workload startLoad(String topic, int rate) {
+        brokers.awaitHealthy();
+        brokers.createTopic(NewTopic.of(topic, PARTITIONS));
+        Workload load = new Workload(
+                brokers.bootstrap(), topic, new Workload.Size(PRODUCERS, 1, PARTITIONS, 24, rate / PRODUCERS, 200));
+        load.start();
+        try {
+            awaitProgress(load);
+        } catch (RuntimeException e) {
+            load.close();
+            throw e;
+        }
+        return load;
+    }
+
+    static void awaitProgress(Workload load) {
+        load.awaitProgress(RECOVERY);
+    }
+
+    /** Ends the load, and checks that every acknowledged record was stored and read once, in order. */
+    static void check(Workload load) {
+        awaitProgress(load);
+        load.finish();
+        assertThat(HistoryChecker.violations(load.history())).isEmpty();
+        assertThat(load.history().acknowledged()).isPositive();
+    }
+
+    Path store() {
+        return directory.resolve("store");
     }
 
     String sourcesSetting() {
