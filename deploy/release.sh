@@ -231,7 +231,7 @@ deb() {
     "$stage/millrace" completion | sed '1{/^#!/d;}' >"$share/bash-completion/completions/millrace"
     install -m 644 "$deploy/conf/millrace.yaml" "$deploy/systemd/environment" "$share/millrace"
     install -m 644 "$deploy/systemd/millrace.service" "$root/usr/lib/systemd/system"
-    install -m 755 "$deploy"/debian/{postinst,prerm,postrm} "$root/DEBIAN"
+    install -m 755 "$deploy"/debian/{preinst,postinst,prerm,postrm} "$root/DEBIAN"
     debian_file changelog "DATE=$(date -uR -d "@$epoch")" | gzip -9n >"$share/doc/millrace/changelog.gz"
     debian_file millrace.1 | gzip -9n >"$share/man/man1/millrace.1.gz"
     (cd "$root" && find usr -type f -print0 | LC_ALL=C sort -z | xargs -0 md5sum >DEBIAN/md5sums)

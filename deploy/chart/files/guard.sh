@@ -70,6 +70,14 @@ serves_nothing() {
     done
 }
 
+# Succeeds if these brokers are all ready, but none lists the needed ones. Releases 0.3 and earlier never list them.
+lack_needed_brokers() {
+    local id
+    for id in "$@"; do
+        is_ready "${answers[id]}" && [[ ${answers[id]} != *'"neededBrokers"'* ]] || return 1
+    done
+}
+
 upgrade_obstacles() {
     local id kept=()
     address_of kubernetes.default.svc >/dev/null || { echo "The guard cannot reach the cluster's DNS." && return; }
@@ -85,6 +93,9 @@ upgrade_obstacles() {
     # A rollout begins with the last pod, and waits until it is ready. So that pod alone may be down.
     if [ "$UPDATE_STRATEGY" = RollingUpdate ] && [ ${#kept[@]} -gt 1 ] && ! serves_nothing; then
         report_unready "${kept[@]:0:${#kept[@]}-1}"
+        if lack_needed_brokers "${kept[@]}"; then
+            echo "The brokers run release 0.3 or earlier, or are changing the members of a shard. From a release before 0.5, upgrade to 0.5 first."
+        fi
     fi
 }
 

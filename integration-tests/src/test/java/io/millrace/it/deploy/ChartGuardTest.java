@@ -40,11 +40,12 @@ final class ChartGuardTest {
         shell.close();
     }
 
-    /** Brokers of the earlier releases do not list the needed ones. */
+    /** Brokers do not list the needed ones while a shard lacks a leader, and never before release 0.4. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             ready ready ready         | 1,2,3   | ''                       | is safe
-            ready ready ready         | ''      | REPLICAS=5               | is safe
+            ready ready ready         | 1,2,3   | REPLICAS=5               | is safe
+            ready ready ready         | ''      | ''                       | upgrade to 0.5 first
             absent ready ready        | 1,2,3   | ''                       | Broker 1 (pod m-0) has no address.
             absent ready ready        | ''      | KNOWN_PODS=1             | Broker 1 (pod m-0) has no address.
             ready silent ready        | ''      | ''                       | Broker 2 (pod m-1) does not respond.
@@ -62,7 +63,7 @@ final class ChartGuardTest {
             ready ready ready absent  | 1,2,3,4 | ''                       | cluster drain 4
             ready ready ready absent  | ''      | KNOWN_PODS=4             | cluster drain 4
             ready ready ready forming | ''      | ''                       | cluster drain 4
-            ready ready ready drained | ''      | KNOWN_PODS=4             | is safe
+            ready ready ready drained | 1,2,3   | KNOWN_PODS=4             | is safe
             ready ready ready silent  | 1,2,3   | KNOWN_PODS=4             | is safe
             silent ready ready ready  | 2,3,4   | REPLICAS=4               | is safe
             """)
