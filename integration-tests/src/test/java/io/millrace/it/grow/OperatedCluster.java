@@ -91,8 +91,8 @@ final class OperatedCluster implements AutoCloseable {
                 .atMost(Duration.ofMinutes(3))
                 .pollInterval(Duration.ofSeconds(1))
                 // A broker that starts writes a new admin.token.
-                .ignoreExceptionsMatching(Failures.retriableOr(ErrorCode.UNAUTHENTICATED)
-                        .or(NoSuchFileException.class::isInstance))
+                .ignoreExceptionsMatching(
+                        Failures.retriableOr(ErrorCode.UNAUTHENTICATED).or(NoSuchFileException.class::isInstance))
                 .untilAsserted(() -> {
                     Properties first = new Properties();
                     try (Reader file = Files.newBufferedReader(brokers.data(1).resolve("admin.token"))) {

@@ -114,7 +114,8 @@ final class UpgradedCluster implements AutoCloseable {
             settings.addAll(List.of("kafka.port=" + kafkaPorts.get(id - 1), "amqp.port=" + amqpPort(id)));
         }
         if (isAtLeast(build, Release.V0_3)) {
-            settings.addAll(List.of("amqp.management-port=" + managementPort(id), "object-store.url=" + store(), sourcesSetting()));
+            settings.addAll(List.of(
+                    "amqp.management-port=" + managementPort(id), "object-store.url=" + store(), sourcesSetting()));
             // With the default, the balancer waits about 20 s after each partition that it moves to a new broker.
             settings.add("cluster.balance-delay=30s");
         }
