@@ -3,13 +3,13 @@ package io.millrace.cli;
 import io.millrace.cli.command.CliException;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.WholeInput;
-import io.millrace.text.Utf8Text;
+import io.millrace.common.TextFiles;
+import io.millrace.text.UndecodableTextException;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.StreamTokenizer;
 import java.io.StringReader;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,7 +19,7 @@ import java.util.Set;
 
 /**
  * Replaces each {@code @FILE} by the arguments in that file, in picocli's syntax. Unlike picocli, it does not split a
- * message body or a JSON object into words, and it ignores a byte order mark.
+ * message body or a JSON object into words, and it reads the encodings of {@link TextFiles}.
  */
 final class ArgumentFiles {
     private final List<String> expanded = new ArrayList<>();
@@ -56,16 +56,11 @@ final class ArgumentFiles {
         }
     }
 
-    /** Invalid UTF-8 is tolerated, because it may be in a comment. */
     private static String read(Path file) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
-            byte[] bytes = WholeInput.bytes(file.toString(), in);
-            String text = new String(bytes, StandardCharsets.UTF_8);
-            if (text.contains("\0")) {
-                throw new CliException(
-                        ExitCode.USAGE, "the argument file " + file + " is UTF-16 or binary. Save it as UTF-8.");
-            }
-            return Utf8Text.withoutByteOrderMark(text);
+            return TextFiles.decode(WholeInput.bytes(file.toString(), in), file.toString());
+        } catch (UndecodableTextException e) {
+            throw new CliException(ExitCode.USAGE, String.valueOf(e.getMessage()), e);
         }
     }
 

@@ -6,11 +6,11 @@ import io.millrace.cli.command.ErrorReport;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.Terminal;
 import io.millrace.cli.command.TerminalCommand;
+import io.millrace.cli.input.TextCheck;
 import io.millrace.cli.output.Legible;
 import io.millrace.cli.output.Style;
 import io.millrace.output.ClosedPipeException;
 import io.millrace.output.StandardOutput;
-import io.millrace.text.Utf8Text;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -69,7 +69,7 @@ public final class Main {
         } catch (IOException | CliException e) {
             return failure(terminal, line.getCommand(), e, null);
         }
-        if (!arguments.stream().allMatch(Utf8Text::isValid)) {
+        if (!arguments.stream().allMatch(TextCheck::isIntact)) {
             // The warning does not quote the argument, which may be a secret.
             terminal.err()
                     .println("millrace: an argument is not UTF-8 text, so some of its characters were replaced."

@@ -40,10 +40,16 @@ class ArgumentFilesTest {
     }
 
     @Test
+    void readsUtf16WithAMark() throws IOException {
+        Path file = Files.writeString(directory.resolve("wide"), "--key Köln", StandardCharsets.UTF_16);
+        assertThat(ArgumentFiles.expand(List.of("@" + file))).containsExactly("--key", "Köln");
+    }
+
+    @Test
     void namesAnotherEncoding() throws IOException {
-        Path file = Files.writeString(directory.resolve("wide"), "version", StandardCharsets.UTF_16);
+        Path file = Files.writeString(directory.resolve("old"), "--key Köln", StandardCharsets.ISO_8859_1);
         FakeTerminal fake = new FakeTerminal();
         assertThat(Main.run(fake.plain(), "@" + file)).isEqualTo(2);
-        assertThat(fake.err()).contains("Save it as UTF-8");
+        assertThat(fake.err()).contains(file + " is not valid UTF-8 (line 1). Save it as UTF-8.");
     }
 }

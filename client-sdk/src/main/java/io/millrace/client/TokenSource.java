@@ -1,9 +1,9 @@
 package io.millrace.client;
 
-import io.millrace.text.Utf8Text;
+import io.millrace.common.TextFiles;
+import io.millrace.text.UndecodableTextException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Supplier;
 
@@ -28,7 +28,9 @@ sealed interface TokenSource extends Supplier<String> {
         @Override
         public String get() {
             try {
-                return Utf8Text.decode(Files.readAllBytes(file)).trim();
+                return TextFiles.read(file).trim();
+            } catch (UndecodableTextException e) {
+                throw new UncheckedIOException("cannot read the token: " + e.getMessage(), e);
             } catch (IOException e) {
                 throw new UncheckedIOException("cannot read the token file " + file + ": " + e, e);
             }

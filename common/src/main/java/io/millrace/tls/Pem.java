@@ -1,5 +1,7 @@
 package io.millrace.tls;
 
+import io.millrace.text.Encoding;
+import io.millrace.text.UndecodableTextException;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -51,13 +53,18 @@ public final class Pem {
         throw new InvalidKeySpecException("no PEM private key found");
     }
 
-    /** Returns one character for each byte. Concatenated files can have a byte order mark before each block. */
+    /**
+     * Without a byte order mark, each byte is one character: a certificate may be binary (DER), and the text around the
+     * blocks is ignored. Concatenated files can have a mark before each block.
+     */
     private static String characters(byte[] file) throws CertificateException {
-        String text = new String(file, StandardCharsets.ISO_8859_1);
-        if (!text.contains("-----BEGIN") && text.replace("\0", "").contains("-----BEGIN")) {
-            throw new CertificateException("the PEM file is UTF-16 text. Save it as UTF-8");
+        Encoding encoding = Encoding.of(file, StandardCharsets.ISO_8859_1);
+        String text = new String(file, encoding.charset());
+        if (text.contains("-\0-\0-\0-\0-\0B\0")) {
+            throw new CertificateException(
+                    UndecodableTextException.zeroBytes("the PEM file").getMessage());
         }
-        return text.replace("\u00ef\u00bb\u00bf-----", "-----");
+        return text.replace("\uFEFF", "").replace("\u00ef\u00bb\u00bf-----", "-----");
     }
 
     private static PKCS8EncodedKeySpec pkcs8(String type, String content) throws InvalidKeySpecException {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.math.BigInteger;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
@@ -16,6 +17,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.Date;
+import java.util.List;
 import org.bouncycastle.asn1.ASN1Encodable;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.asn1.x500.X500Name;
@@ -106,9 +108,11 @@ final class PemTest {
             assertThat(Identity.read(bytes(file), bytes(file)).chain()).containsExactly(certificate);
         }
         String marked = ("\uFEFF" + Pem.text(certificate) + "\uFEFF" + key).replaceAll("\\R", "\r\n");
-        byte[] utf8 = marked.getBytes(StandardCharsets.UTF_8);
-        assertThat(Identity.read(utf8, utf8).chain()).containsExactly(certificate);
-        byte[] utf16 = marked.getBytes(StandardCharsets.UTF_16LE);
+        for (Charset charset : List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE)) {
+            byte[] file = marked.getBytes(charset);
+            assertThat(Identity.read(file, file).chain()).containsExactly(certificate);
+        }
+        byte[] utf16 = (Pem.text(certificate) + key).getBytes(StandardCharsets.UTF_16LE);
         assertThatThrownBy(() -> Pem.certificates(utf16)).hasMessageContaining("Save it as UTF-8");
         assertThatThrownBy(() -> Pem.key(utf16)).hasMessageContaining("Save it as UTF-8");
         assertThat(Pem.certificates(certificate.getEncoded())).as("DER").containsExactly(certificate);

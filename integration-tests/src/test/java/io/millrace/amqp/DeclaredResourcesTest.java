@@ -116,7 +116,7 @@ class DeclaredResourcesTest {
             {'vhosts':[~{'name':'a b'}]}                                      | 2 | namespace name
             {'exchanges':[{'name':'a',~'type':'TOPIC'}]}                      | 2 | unknown exchange type
             {'queues':[{'name':'a',~'arguments':{'x-max-length':-1}}]}        | 2 | x-max-length
-            {'queues':[~{'name':'größe'}]}                                    | 2 | not UTF-8
+            {'queues':[~{'name':'größe'}]}                                    | 2 | not valid UTF-8
             {'policies':[~{'name':'a','pattern':'','definition':{'max':1}}]}  | 2 | not a policy key
             """)
     void aBadFileIsRefusedWithItsLineAndCause(String json, int line, String cause) {

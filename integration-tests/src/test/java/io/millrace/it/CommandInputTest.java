@@ -1,6 +1,6 @@
 package io.millrace.it;
 
-import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -75,17 +75,19 @@ final class CommandInputTest {
             String token = " --token-file " + file("\uFEFF" + secured.adminToken() + "\r\n", UTF_8);
             Path marked = file(MARKED + "\r\n", UTF_8);
             Path plain = file(SecuredBroker.PASSWORD, UTF_8);
-            Path wide = file(SecuredBroker.PASSWORD, UTF_16);
+            Path wide = file(SecuredBroker.PASSWORD, UTF_16LE);
 
             run(broker, 0, "user create ann --password-file " + marked + token);
             run(broker, 0, "login -u ann --password-file " + plain);
             assertThat(run(broker, 0, "login -u ann --password-file " + marked)).doesNotContain("byte order mark");
+            run(broker, 0, "login -u ann --password-file " + file(MARKED + "\r\n", UTF_16LE));
+            run(broker, 0, "whoami --token-file " + file("\uFEFF" + secured.adminToken() + "\r\n", UTF_16LE));
             run(broker, 5, "login -u ann --password-file " + file(MARKED + "x", UTF_8));
             for (String command : List.of(
                     "user create bob" + token + " --password-file ",
                     "login -u ann --password-file ",
                     "whoami --token-file ")) {
-                assertThat(run(broker, 1, command + wide)).contains("Save it as UTF-8");
+                assertThat(run(broker, 1, command + wide)).contains(wide + " has zero bytes", "Save it as UTF-8");
             }
 
             var unused = secured.access().createUser("old", MARKED, List.of(), false);

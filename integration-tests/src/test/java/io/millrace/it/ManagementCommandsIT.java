@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Exchanges, AMQP queues, definitions and connections, from the CLI through the Java client to a broker. */
 @FullStage
@@ -189,18 +189,18 @@ final class ManagementCommandsIT {
     }
 
     @ParameterizedTest
-    @CsvSource({"UTF-8,true", "UTF-16LE,true", "UTF-16BE,true", "UTF-16LE,false", "UTF-16BE,false"})
-    void importsEveryUnicodeEncoding(String encoding, boolean hasMark) throws IOException {
-        String name = "größe-" + encoding + hasMark;
+    @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
+    void importsEveryUnicodeEncoding(String encoding) throws IOException {
+        String name = "größe-" + encoding;
         String json = "{'exchanges':\r\n[{'name':'" + name + "','type':'fanout'}]}";
-        run(0, "definitions import", file((hasMark ? "\uFEFF" : "") + json, encoding));
+        run(0, "definitions import", file("\uFEFF" + json, encoding));
         assertThat(client.exchanges().describe(name).type()).isEqualTo("fanout");
     }
 
     @Test
     void namesWhatIsWrongWithAFile() throws IOException {
         assertThat(run(5, "definitions import", file("{'queues':[{'name':'größe'}]}", "ISO-8859-1")))
-                .contains("convert it to UTF-8");
+                .contains("is not valid UTF-8 (line 1). Save it as UTF-8.");
         assertThat(run(5, "definitions import", file("{'queues':[", "UTF-8"))).contains("JSON");
         assertThat(run(5, "definitions import", file("", "UTF-8"))).contains("JSON");
         run(6, "definitions import", directory.resolve("absent.json"));

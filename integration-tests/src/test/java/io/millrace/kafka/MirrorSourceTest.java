@@ -211,8 +211,10 @@ class MirrorSourceTest {
     @Test
     void anInvalidFileIsNamedWithoutItsContent() throws IOException {
         assertFails(ErrorCode.INVALID_CONFIG, "old.properties does not exist");
-        Files.writeString(directory.resolve("old.properties"), "a=b", StandardCharsets.UTF_16);
-        assertFails(ErrorCode.INVALID_CONFIG, "Save it as UTF-8");
+        Files.writeString(directory.resolve("old.properties"), "password=Köln", StandardCharsets.ISO_8859_1);
+        assertFails(ErrorCode.INVALID_CONFIG, "old.properties is not valid UTF-8 (line 1). Save it as UTF-8.");
+        Files.writeString(directory.resolve("old.properties"), "bootstrap.servers=no port", StandardCharsets.UTF_16);
+        assertFails(ErrorCode.INVALID_CONFIG, "HOST:PORT");
         Files.writeString(directory.resolve("old.properties"), "\uFEFFbootstrap.servers=no port");
         assertFails(ErrorCode.INVALID_CONFIG, "HOST:PORT");
         write(Map.of());

@@ -5,7 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.protocol.Faults;
-import io.millrace.text.Utf8Text;
+import io.millrace.text.Encoding;
 import io.millrace.v1.Bookmark;
 import io.millrace.v1.Mark;
 import java.util.Base64;
@@ -62,7 +62,7 @@ public final class Bookmarks {
         if (text.length() > MAX_CHARS) {
             throw invalid("it is longer than " + MAX_CHARS + " characters");
         }
-        String plain = Utf8Text.withoutByteOrderMark(text)
+        String plain = Encoding.withoutByteOrderMark(text)
                 .replaceAll("\\s", "")
                 .replace('-', '+')
                 .replace('_', '/');

@@ -25,7 +25,7 @@ final class PasswordOptions {
         }
         Console console = terminal.inIsTerminal() ? System.console() : null;
         if (console == null) {
-            return Password.firstLineOf(terminal.in());
+            return Password.firstLineOf("the standard input", terminal.in());
         }
         String password = ask(console, "Password for " + user + ": ");
         if (isNew && !ask(console, "Confirm password: ").equals(password)) {

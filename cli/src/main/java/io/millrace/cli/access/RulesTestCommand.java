@@ -4,9 +4,9 @@ import io.millrace.cli.command.ClientCommand;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.client.Access;
 import io.millrace.client.MillraceClient;
-import io.millrace.text.Utf8Text;
+import io.millrace.common.TextFiles;
+import io.millrace.text.UndecodableTextException;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,7 +47,9 @@ final class RulesTestCommand extends ClientCommand {
     protected void check() {
         List<String> lines;
         try {
-            lines = Utf8Text.decode(Files.readAllBytes(file)).lines().toList();
+            lines = TextFiles.read(file).lines().toList();
+        } catch (UndecodableTextException e) {
+            throw usage(String.valueOf(e.getMessage()));
         } catch (IOException e) {
             throw usage("cannot read " + file + ": " + e);
         }

@@ -2,13 +2,13 @@ package io.millrace.cli.cert;
 
 import io.millrace.cli.command.CliException;
 import io.millrace.cli.command.ExitCode;
+import io.millrace.common.TextFiles;
 import io.millrace.output.AtomicFile;
 import io.millrace.tls.Authority;
 import io.millrace.tls.BrokerUri;
 import io.millrace.tls.Identity;
 import io.millrace.tls.Pem;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -203,9 +203,7 @@ record CertificateFolder(Path root, Instant now, Duration validity, SecureRandom
     }
 
     private void copyAuthorities(Path folder) throws IOException {
-        AtomicFile.replace(
-                folder.resolve(AUTHORITIES),
-                new String(Files.readAllBytes(root.resolve(AUTHORITIES)), StandardCharsets.UTF_8));
+        AtomicFile.replace(folder.resolve(AUTHORITIES), TextFiles.read(root.resolve(AUTHORITIES)));
     }
 
     /**

@@ -9,11 +9,10 @@ import io.millrace.client.ClientConfig;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.TlsConfig;
+import io.millrace.common.TextFiles;
 import io.millrace.text.Durations;
-import io.millrace.text.Utf8Text;
-import java.io.CharConversionException;
+import io.millrace.text.UndecodableTextException;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.UnaryOperator;
@@ -146,7 +145,7 @@ public final class ConnectionOptions {
         }
         try {
             if (file != null) {
-                var unused = Utf8Text.decode(Files.readAllBytes(file)); // the message of this method says more
+                var unused = TextFiles.read(file); // the message of this method says more
                 return builder -> builder.tokenFile(file);
             }
             TokenFile logins = TokenFile.of(terminal.environment());
@@ -154,7 +153,7 @@ public final class ConnectionOptions {
             AdminTokenFile local = found.local();
             String token = login != null ? login : local == null ? "" : local.token();
             return builder -> builder.token(token);
-        } catch (CharConversionException e) {
+        } catch (UndecodableTextException e) {
             throw new CliException(ExitCode.FAILURE, "cannot read the token: " + e.getMessage(), e);
         } catch (IOException e) {
             throw new CliException(ExitCode.FAILURE, "cannot read the token: " + e, e);

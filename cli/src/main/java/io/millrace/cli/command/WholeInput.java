@@ -2,11 +2,11 @@ package io.millrace.cli.command;
 
 import io.millrace.cli.input.InputFile;
 import io.millrace.cli.input.UnreadableInputException;
+import io.millrace.common.TextFiles;
+import io.millrace.text.UndecodableTextException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /** Reads an input that is sent in one request. */
@@ -31,13 +31,13 @@ public final class WholeInput {
         String name = file.equals("-") ? "the standard input" : file;
         try (InputFile input =
                 file.equals("-") ? InputFile.of(name, terminal.in(), null) : InputFile.open(Path.of(file))) {
-            return StandardCharsets.UTF_8
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(bytes(name, input.content())))
-                    .toString();
-        } catch (CharacterCodingException e) {
-            throw new CliException(
-                    ExitCode.REFUSED, name + " is neither UTF-8 nor UTF-16 text; convert it to UTF-8", e);
+            try {
+                return TextFiles.decode(bytes(name, input.content()), name);
+            } catch (CharacterCodingException e) {
+                throw input.undecodable(0);
+            }
+        } catch (UndecodableTextException e) {
+            throw new CliException(ExitCode.REFUSED, String.valueOf(e.getMessage()), e);
         } catch (UnreadableInputException e) {
             throw new CliException(ExitCode.REFUSED, name + ": " + e.getMessage(), e);
         }

@@ -1,7 +1,9 @@
 package io.millrace.cli.context;
 
+import io.millrace.common.TextFiles;
 import java.io.IOException;
 import java.io.Reader;
+import java.io.StringReader;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.nio.file.Files;
@@ -30,7 +32,7 @@ public record AdminTokenFile(
             return null;
         }
         Properties lines = new Properties();
-        try (Reader reader = Files.newBufferedReader(file)) {
+        try (Reader reader = new StringReader(TextFiles.read(file))) {
             lines.load(reader);
         } catch (IOException e) {
             return null; // the broker has just replaced or removed the file

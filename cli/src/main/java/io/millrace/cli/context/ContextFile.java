@@ -1,8 +1,8 @@
 package io.millrace.cli.context;
 
 import io.millrace.client.TlsConfig;
+import io.millrace.common.TextFiles;
 import io.millrace.output.AtomicFile;
-import io.millrace.text.Utf8Text;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.StringReader;
@@ -46,7 +46,7 @@ public record ContextFile(Path folder) {
     public Contexts read() throws IOException {
         Path path = folder.resolve(NAME);
         Properties lines = new Properties();
-        try (Reader reader = new StringReader(Utf8Text.decode(Files.readAllBytes(path)))) {
+        try (Reader reader = new StringReader(TextFiles.read(path))) {
             lines.load(reader);
         } catch (NoSuchFileException e) {
             return Contexts.NONE;

@@ -1,7 +1,7 @@
 package io.millrace.cli.context;
 
+import io.millrace.common.TextFiles;
 import io.millrace.output.AtomicFile;
-import io.millrace.text.Utf8Text;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.StringReader;
@@ -48,7 +48,7 @@ public record TokenFile(Path folder) {
     private Properties read() throws IOException {
         Path path = folder.resolve(NAME);
         Properties tokens = new Properties();
-        try (Reader reader = new StringReader(Utf8Text.decode(Files.readAllBytes(path)))) {
+        try (Reader reader = new StringReader(TextFiles.read(path))) {
             tokens.load(reader);
         } catch (NoSuchFileException e) {
             return tokens;

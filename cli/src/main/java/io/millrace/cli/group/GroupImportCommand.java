@@ -1,16 +1,13 @@
 package io.millrace.cli.group;
 
-import io.millrace.cli.command.CliException;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.ListingCommand;
-import io.millrace.cli.input.InputFile;
-import io.millrace.cli.input.UnreadableInputException;
+import io.millrace.cli.command.WholeInput;
 import io.millrace.cli.output.Figures;
 import io.millrace.cli.output.Table;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.ResetPosition;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -61,13 +58,7 @@ final class GroupImportCommand extends ListingCommand {
     }
 
     private SavedPositions read() throws IOException {
-        try (InputFile input = file.equals("-")
-                ? InputFile.of("the standard input", terminal.in(), null)
-                : InputFile.open(Path.of(file))) {
-            return SavedPositions.read(input.name(), input.content());
-        } catch (UnreadableInputException e) {
-            throw new CliException(ExitCode.REFUSED, file + ": " + e.getMessage(), e);
-        }
+        return SavedPositions.read(file.equals("-") ? "the standard input" : file, WholeInput.text(file, terminal));
     }
 
     private static String shown(long offset) {

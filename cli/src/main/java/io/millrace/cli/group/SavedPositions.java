@@ -8,7 +8,6 @@ import io.millrace.cli.command.CliException;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.client.TopicPartition;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -34,8 +33,8 @@ public record SavedPositions(String group, List<Saved> positions) {
      * @param name of the file in messages
      * @throws CliException if the file has another format
      */
-    static SavedPositions read(String name, InputStream in) throws IOException {
-        try (JsonParser json = JSON.createParser(in)) {
+    static SavedPositions read(String name, String text) throws IOException {
+        try (JsonParser json = JSON.createParser(text)) {
             String group = null;
             List<Saved> positions = null;
             expect(json.nextToken() == JsonToken.START_OBJECT, name);

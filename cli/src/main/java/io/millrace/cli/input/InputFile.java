@@ -1,8 +1,12 @@
 package io.millrace.cli.input;
 
+import io.millrace.text.Encoding;
+import io.millrace.text.UndecodableTextException;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -13,18 +17,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A file, a pipe or the standard input, as UTF-8. Not thread safe. Whatever its name, the input is decompressed if it
- * is gzip or zstd, and converted if it is UTF-16 or UTF-32. Text without a byte order mark counts as UTF-8, and is not
- * checked. For progress, the class counts the bytes read from the file itself.
+ * is gzip or zstd, and converted if it has another {@link Encoding}. UTF-8 is passed on unchecked, so that one invalid
+ * line need not end an import. For progress, the class counts the bytes read from the file itself.
  */
 public final class InputFile implements AutoCloseable {
     private final String name;
     private final long totalBytes;
     private final CountedStream counted;
     private final List<String> packings = new ArrayList<>();
-    private final Charset charset;
+    private final Encoding encoding;
     private final Lookahead content;
 
-    private InputFile(String name, long totalBytes, InputStream raw, @Nullable Charset encoding) throws IOException {
+    private InputFile(String name, long totalBytes, InputStream raw, @Nullable Charset declared) throws IOException {
         this.name = name;
         this.totalBytes = totalBytes;
         this.counted = new CountedStream(raw);
@@ -33,17 +37,43 @@ public final class InputFile implements AutoCloseable {
             packings.add(found.word());
             stream = new Lookahead(found.unpack(stream));
         }
-        Encodings.Found found = stream.examine(Encodings::of);
-        stream.skipHead(found.markBytes());
-        this.charset = encoding == null || found.markBytes() > 0 ? found.charset() : encoding;
-        this.content = charset.equals(StandardCharsets.UTF_8) ? stream : new Lookahead(new Utf8Stream(stream, charset));
+        byte[] head = stream.examine(InputFile::head);
+        this.encoding = Encoding.of(head, declared == null ? StandardCharsets.UTF_8 : declared);
+        if (declared == null && !hasByteOrderMark() && hasZeroInFirstLine(head)) {
+            throw UndecodableTextException.zeroBytes(name);
+        }
+        stream.skipHead(encoding.markBytes());
+        this.content = isUtf8() ? stream : new Lookahead(decoded(stream));
+    }
+
+    /** Returns the first bytes if they include any byte order mark. No mark contains a line feed. */
+    private static byte @Nullable [] head(byte[] head, boolean isAll) {
+        return isAll || head.length >= Encoding.MAX_MARK_BYTES || head[head.length - 1] == '\n' ? head : null;
+    }
+
+    /** Includes the byte after the line feed, which belongs to that character in UTF-16LE. */
+    private static boolean hasZeroInFirstLine(byte[] head) {
+        for (int at = 0; at < head.length && (at < 2 || head[at - 2] != '\n'); at++) {
+            if (head[at] == 0) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private InputStream decoded(InputStream bytes) {
+        return new RecodedStream(new InputStreamReader(bytes, encoding.charset().newDecoder()));
+    }
+
+    private boolean isUtf8() {
+        return encoding.charset().equals(StandardCharsets.UTF_8);
     }
 
     public static InputFile open(Path path) throws IOException {
         return open(path, null);
     }
 
-    /** @param encoding of text without a byte order mark; null: it is detected */
+    /** @param encoding of text without a byte order mark; null: UTF-8, without a zero byte in its first line */
     public static InputFile open(Path path, @Nullable Charset encoding) throws IOException {
         if (Files.isDirectory(path)) {
             throw new UnreadableInputException("is a directory; specify the files in it instead");
@@ -76,9 +106,22 @@ public final class InputFile implements AutoCloseable {
         counted.beforeRead = action;
     }
 
-    /** Returns the content as a stream that fails at text that is not UTF-8. */
-    InputStream checkedText() {
-        return charset.equals(StandardCharsets.UTF_8) ? new Utf8Stream(content, charset) : content;
+    /** Returns the content as a stream that throws {@link CharacterCodingException} at bytes that are not text. */
+    public InputStream checkedText() {
+        return isUtf8() ? decoded(content) : content;
+    }
+
+    /**
+     * Returns the error to report for a {@link CharacterCodingException}, which names no place.
+     *
+     * @param lines the number of lines that were read before
+     */
+    public UndecodableTextException undecodable(long lines) {
+        return UndecodableTextException.invalid(name, encoding.charset(), lines == 0 ? "near its start" : "after line " + lines);
+    }
+
+    public boolean hasByteOrderMark() {
+        return encoding.markBytes() > 0;
     }
 
     /** Returns the compression formats of the input, outermost first. */
@@ -88,7 +131,7 @@ public final class InputFile implements AutoCloseable {
 
     /** Returns the encoding that the input is converted from; empty if it is not converted. */
     String encoding() {
-        return charset.equals(StandardCharsets.UTF_8) ? "" : charset.name();
+        return isUtf8() ? "" : encoding.charset().name();
     }
 
     /** Returns the number of bytes read from the file so far, before decompression. */

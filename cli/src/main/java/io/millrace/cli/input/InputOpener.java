@@ -86,10 +86,12 @@ public record InputOpener(
             }
             case VALUES ->
                 new Opened(
-                        new JsonValueReader(file.content(), false, maxBytes), parser, found(file, "multi-line JSON"));
+                        new JsonValueReader(file.checkedText(), false, maxBytes),
+                        parser,
+                        found(file, "multi-line JSON"));
             case ARRAY ->
                 new Opened(
-                        new JsonValueReader(file.content(), true, maxBytes),
+                        new JsonValueReader(file.checkedText(), true, maxBytes),
                         parser,
                         found(file, "a JSON array with one record per element"));
         };

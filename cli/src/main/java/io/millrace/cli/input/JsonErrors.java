@@ -16,13 +16,14 @@ public final class JsonErrors {
 
     private JsonErrors() {}
 
+    /** @param error of a text that is valid UTF-8, which Jackson denies for some misplaced characters */
     public static String reason(JacksonException error) {
         if (error instanceof JsonEOFException) {
             return "unexpected end of input inside a value";
         }
         String message = error.getOriginalMessage().lines().findFirst().orElse("");
         return message.startsWith("Invalid UTF-8")
-                ? message + "; use --encoding to specify another encoding, such as windows-1252"
+                ? "unexpected character outside a string, such as a typographic quote or space"
                 : message;
     }
 

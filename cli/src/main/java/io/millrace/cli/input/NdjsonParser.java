@@ -69,6 +69,10 @@ public final class NdjsonParser implements RecordParser {
                 throw new BadLineException("the line contains more than one JSON value");
             }
         } catch (JacksonException e) {
+            if (!TextCheck.isUtf8(buffer, start, length)) {
+                throw new BadLineException(
+                        "the file is not valid UTF-8. Save it as UTF-8. " + TextCheck.ENCODING_HINT, e);
+            }
             long column = e.getLocation() == null ? -1 : e.getLocation().getByteOffset() - start;
             throw new BadLineException(
                     "invalid JSON: " + JsonErrors.reason(e) + (column >= 0 ? " (at byte " + column + ")" : "")

@@ -95,8 +95,7 @@ public final class ProduceCommand extends ClientCommand {
     @Option(
             names = "--encoding",
             paramLabel = "NAME",
-            description = "Encoding of text without a byte order mark, such as windows-1252. Default: UTF-8, or"
-                    + " UTF-16 if detected.")
+            description = "Encoding of text without a byte order mark, such as windows-1252. Default: UTF-8.")
     private @Nullable Charset encoding;
 
     @Option(

@@ -20,7 +20,9 @@ import io.millrace.client.ProducerRecord;
 import io.millrace.client.Schemas;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
+import io.millrace.text.UndecodableTextException;
 import java.io.IOException;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.FileSystemException;
 import java.time.Duration;
 import java.util.List;
@@ -143,17 +145,20 @@ final class ProduceRun {
     private void read(String input) throws IOException {
         RecordReader reader = null;
         try (InputFile file = inputs.file(input)) {
-            InputOpener.Opened opened = inputs.open(file);
-            if (!opened.found().isEmpty() && !quiet) {
-                terminal.err().println(file.name() + ": " + Legible.text(opened.found()));
+            try {
+                InputOpener.Opened opened = inputs.open(file);
+                if (!opened.found().isEmpty() && !quiet) {
+                    terminal.err().println(file.name() + ": " + Legible.text(opened.found()));
+                }
+                reader = opened.reader();
+                readRecords(file, opened);
+            } catch (CharacterCodingException e) {
+                throw file.undecodable(reader == null ? 0 : reader.lineNumber());
             }
-            reader = opened.reader();
-            readRecords(file, opened);
+        } catch (UndecodableTextException e) {
+            endInput(e.getMessage() + " " + TextCheck.ENCODING_HINT);
         } catch (UnreadableInputException e) {
-            if (stopReason == null) {
-                isEndOfInput = true;
-                stopReason = name(input) + (e.line() > 0 ? ":" + e.line() : "") + ": " + e.getMessage();
-            }
+            endInput(name(input) + (e.line() > 0 ? ":" + e.line() : "") + ": " + e.getMessage());
         } catch (FileSystemException e) {
             throw e;
         } catch (IOException e) {
@@ -161,6 +166,14 @@ final class ProduceRun {
                     name(input) + " is corrupt" + (reader == null ? "" : " after line " + reader.lineNumber()) + ": "
                             + e.getMessage(),
                     e);
+        }
+    }
+
+    /** Stops the import because the rest of the input is unreadable, unless it has stopped for an earlier reason. */
+    private void endInput(String reason) {
+        if (stopReason == null) {
+            isEndOfInput = true;
+            stopReason = reason;
         }
     }
 
@@ -317,7 +330,7 @@ final class ProduceRun {
         }
         if (stopReason != null) {
             say(stopReason);
-            say("stopped at this line; " + before() + (isEndOfInput ? "" : "; use --on-error skip to skip bad lines"));
+            say(isEndOfInput ? "stopped there; " + before() : "stopped at this line; " + before() + "; use --on-error skip to skip bad lines");
             return ExitCode.REFUSED;
         }
         return ExitCode.OK;

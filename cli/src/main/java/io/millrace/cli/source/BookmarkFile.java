@@ -5,11 +5,11 @@ import io.millrace.cli.command.ErrorReport;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.client.Bookmark;
 import io.millrace.client.InvalidRequestException;
+import io.millrace.common.TextFiles;
 import io.millrace.output.AtomicFile;
 import io.millrace.output.StandardOutput;
 import io.millrace.replay.Bookmarks;
-import io.millrace.text.Utf8Text;
-import java.io.CharConversionException;
+import io.millrace.text.UndecodableTextException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A file with the text of one bookmark. For one thread. */
 public final class BookmarkFile {
+    /** This is more than the longest bookmark takes in any encoding. */
+    private static final int MAX_BYTES = 4 * (Bookmarks.MAX_CHARS + 2);
+
     private final Path path;
     private @Nullable Bookmark stored;
 
@@ -38,8 +41,10 @@ public final class BookmarkFile {
             throw new CliException(ExitCode.USAGE, "the bookmark file " + path + " is a directory");
         }
         try (InputStream in = Files.newInputStream(path)) {
-            return Bookmark.parse(Utf8Text.decode(in.readNBytes(Bookmarks.MAX_CHARS + 1)));
-        } catch (InvalidRequestException | CharConversionException e) {
+            return Bookmark.parse(TextFiles.decode(in.readNBytes(MAX_BYTES), path.toString()));
+        } catch (UndecodableTextException e) {
+            throw new CliException(ExitCode.REFUSED, String.valueOf(e.getMessage()), e);
+        } catch (InvalidRequestException e) {
             throw new CliException(ExitCode.REFUSED, "cannot use the bookmark file " + path + ": " + e.getMessage());
         }
     }

@@ -3,6 +3,7 @@ package io.millrace.cli.topic;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.KeyFormatOption;
 import io.millrace.cli.command.ListingCommand;
+import io.millrace.cli.input.TextCheck;
 import io.millrace.cli.output.Figures;
 import io.millrace.cli.output.Progress;
 import io.millrace.cli.output.Table;
@@ -11,7 +12,6 @@ import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
 import io.millrace.client.SearchProgress;
 import io.millrace.client.TopicPartition;
-import io.millrace.text.Utf8Text;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
@@ -122,7 +122,7 @@ final class TopicEraseCommand extends ListingCommand {
             print(receipt);
         }
         if (key != null && keyFormat.isText() && receipt.records() == 0) {
-            String why = Utf8Text.isValid(key)
+            String why = TextCheck.isIntact(key)
                     ? withoutMatch(encodedKeys(client, Objects.requireNonNull(keyBytes)))
                     : "nothing was erased, because the key is not UTF-8 text. Pass it as UTF-8.";
             printError("millrace: " + why);

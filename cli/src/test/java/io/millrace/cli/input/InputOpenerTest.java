@@ -13,6 +13,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
 import java.util.ArrayList;
 import java.util.List;
@@ -80,14 +81,17 @@ class InputOpenerTest {
     }
 
     @Test
-    void convertsUtf16WithAndWithoutMark() throws Exception {
+    void convertsUtf16WithAMarkAndNeverGuessesIt() throws Exception {
         String text = TWO.replace("\n", "\r\n").replace("\"a\"", "\"\u00e4\ud83d\ude80\"");
         String[] expected = {"{\"id\":\"\u00e4\ud83d\ude80\",\"v\":1}", "{\"id\":\"b\",\"v\":2}"};
         for (Charset each : List.of(UTF_16LE, UTF_16BE)) {
             assertThat(records(InputFormat.AUTO, "a.json", ("\uFEFF" + text).getBytes(each)))
                     .containsExactly(expected);
             assertThat(found).isEqualTo(each.name());
-            assertThat(records(InputFormat.AUTO, "a.json", text.getBytes(each))).containsExactly(expected);
+            assertThatThrownBy(() -> records(InputFormat.AUTO, "a.json", text.getBytes(each)))
+                    .hasMessageStartingWith("a.json has zero bytes");
+            assertThatThrownBy(() -> records(InputFormat.LINES, "a.txt", "\u0434\u0430\n".getBytes(each)))
+                    .hasMessageStartingWith("a.txt has zero bytes");
         }
         assertThat(records(InputFormat.LINES, "a.txt", "\uFEFFone\r\ntwo\r\n".getBytes(UTF_16LE)))
                 .containsExactly("one", "two");
@@ -99,14 +103,19 @@ class InputOpenerTest {
     void convertsEncodingThatIsNamed() throws Exception {
         byte[] old = "name\nJ\u00fcrgen\n".getBytes(ISO_8859_1);
         assertThatThrownBy(() -> records(InputFormat.CSV, "a.csv", old))
-                .isInstanceOfSatisfying(
-                        UnreadableInputException.class,
-                        e -> assertThat(e.line()).isEqualTo(2))
-                .hasMessage(
-                        "the input is not valid UTF-8; use --encoding to specify another encoding, such as windows-1252");
+                .isInstanceOf(CharacterCodingException.class);
         encoding = Charset.forName("windows-1252");
         assertThat(records(InputFormat.CSV, "a.csv", old)).containsExactly("{\"name\":\"J\u00fcrgen\"}");
         assertThat(records(InputFormat.LINES, "a.txt", old)).containsExactly("name", "J\u00fcrgen");
+        encoding = UTF_16LE;
+        assertThat(records(InputFormat.LINES, "a.txt", "one\ntwo".getBytes(UTF_16LE))).containsExactly("one", "two");
+    }
+
+    @Test
+    void passesOnZeroBytesAfterTheFirstLineOrWithANamedEncoding() throws Exception {
+        assertThat(records(InputFormat.LINES, "a", "one\nt\0o".getBytes(UTF_8))).containsExactly("one", "t\0o");
+        encoding = UTF_8;
+        assertThat(records(InputFormat.LINES, "a", "o\0e".getBytes(UTF_8))).containsExactly("o\0e");
     }
 
     @Test
@@ -257,6 +266,12 @@ class InputOpenerTest {
     @ParameterizedTest
     @CsvSource({"AUTO, '{\"a\":1}\n'", "NDJSON, '1\n'", "LINES, 'x\n'", "LINES, '\n'"})
     void givesLineOfPipeBeforeTheNextIsThere(InputFormat format, String line) throws Exception {
+        assertReadsLineWithoutWaiting(format, line);
+        encoding = Charset.forName("windows-1252");
+        assertReadsLineWithoutWaiting(format, line);
+    }
+
+    private void assertReadsLineWithoutWaiting(InputFormat format, String line) throws Exception {
         InputStream pipe = new ByteArrayInputStream(line.getBytes(UTF_8)) {
             @Override
             public synchronized int read(byte[] target, int offset, int length) {
@@ -265,7 +280,7 @@ class InputOpenerTest {
                 return count;
             }
         };
-        try (InputFile file = InputFile.of("(stdin)", pipe, null)) {
+        try (InputFile file = InputFile.of("(stdin)", pipe, encoding)) {
             InputOpener opener = new InputOpener(format, TEMPLATE, new LinesParser(TEMPLATE, null), null, 1000);
             assertThat(opener.open(file).reader().next()).isTrue();
         }

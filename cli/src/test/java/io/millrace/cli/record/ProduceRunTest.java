@@ -19,6 +19,7 @@ import io.millrace.client.RecordMetadata;
 import io.millrace.client.SendCallback;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,6 +30,8 @@ import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ProduceRunTest {
     private final FakeTerminal fake = new FakeTerminal();
@@ -110,6 +113,24 @@ class ProduceRunTest {
                 .contains("further bad lines are not shown")
                 .contains("1 record stored")
                 .contains("; 21 bad lines skipped");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "a.csv  | k~1~ü           | windows-1252 | a.csv is not valid UTF-8 (near its start)",
+                "a.json | [~{'k':'ü'}]    | windows-1252 | a.json is not valid UTF-8 (near its start)",
+                "a.json | {'k':1}~{'k':'ü'} | windows-1252 | a.json:2: the file is not valid UTF-8",
+                "a.json | {'k':1}         | UTF-16LE     | a.json has zero bytes, as UTF-16 without a byte order mark does"
+            },
+            quoteCharacter = '`')
+    void namesTheFileAndTheRemediesOfAnotherEncoding(
+            String name, String text, Charset charset, String problem, @TempDir Path folder) throws IOException {
+        format = InputFormat.AUTO;
+        Path file = Files.writeString(folder.resolve(name), text.replace('~', '\n').replace('\'', '"'), charset);
+        assertThat(run("", OnError.STOP).run("t", List.of(file.toString()))).isEqualTo(ExitCode.REFUSED);
+        assertThat(fake.err()).contains(problem + ". Save it as UTF-8. Or use --encoding");
     }
 
     @Test

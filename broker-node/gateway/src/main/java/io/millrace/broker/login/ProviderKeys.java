@@ -9,7 +9,7 @@ import com.nimbusds.jose.proc.SecurityContext;
 import com.nimbusds.jose.util.DefaultResourceRetriever;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.tls.TrustManagers;
-import io.millrace.text.Utf8Text;
+import io.millrace.common.TextFiles;
 import io.millrace.tls.Pem;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -133,7 +133,7 @@ final class ProviderKeys implements JWKSource<SecurityContext> {
 
     private String read() throws IOException, GeneralSecurityException {
         if (config.keys().getScheme().equals("file")) {
-            return Utf8Text.decode(Files.readAllBytes(Path.of(config.keys())));
+            return TextFiles.read(Path.of(config.keys()));
         }
         return new DefaultResourceRetriever(TIMEOUT_MILLIS, TIMEOUT_MILLIS, MAX_BYTES, true, sockets())
                 .retrieveResource(config.keys().toURL())

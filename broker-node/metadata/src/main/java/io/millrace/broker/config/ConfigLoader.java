@@ -1,10 +1,12 @@
 package io.millrace.broker.config;
 
 import io.millrace.broker.cluster.Address;
+import io.millrace.common.TextFiles;
 import io.millrace.error.ErrorCode;
 import io.millrace.management.BrokerDetails;
 import io.millrace.objects.StoreSettings;
 import io.millrace.objects.s3.S3Options;
+import io.millrace.text.UndecodableTextException;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -95,7 +97,13 @@ public final class ConfigLoader {
     }
 
     ConfigLoader yaml(byte[] yaml, String name) {
-        SettingsFile.read(yaml, name).forEach((key, entry) -> put(key, entry.value(), name + ", line " + entry.line()));
+        String text;
+        try {
+            text = TextFiles.decode(yaml, name);
+        } catch (UndecodableTextException e) {
+            throw new ConfigException(ErrorCode.INVALID_CONFIG, String.valueOf(e.getMessage()));
+        }
+        SettingsFile.read(text, name).forEach((key, entry) -> put(key, entry.value(), name + ", line " + entry.line()));
         return this;
     }
 

@@ -2,9 +2,6 @@ package io.millrace.broker.config;
 
 import io.millrace.error.ErrorCode;
 import java.io.StringReader;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -50,26 +47,11 @@ final class SettingsFile {
      *
      * @param name of the file, for messages
      */
-    static Map<String, Entry> read(byte[] yaml, String name) {
+    static Map<String, Entry> read(String text, String name) {
         SettingsFile file = new SettingsFile(name);
-        String text = file.decode(yaml);
         file.checkSpaces(text);
         file.readDocument(text);
         return file.entries;
-    }
-
-    private String decode(byte[] bytes) {
-        CharBuffer text = CharBuffer.allocate(bytes.length);
-        boolean isWrong = StandardCharsets.UTF_8
-                .newDecoder()
-                .decode(ByteBuffer.wrap(bytes), text, true)
-                .isError();
-        text.flip();
-        if (isWrong) {
-            throw refused(name + " is not valid UTF-8 (line "
-                    + (1 + text.chars().filter(c -> c == '\n').count()) + ")");
-        }
-        return text.toString();
     }
 
     /** Text that is copied from a web page often has such spaces, and YAML's own messages do not show them. */

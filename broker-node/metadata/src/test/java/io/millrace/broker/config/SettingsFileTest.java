@@ -70,9 +70,9 @@ final class SettingsFileTest {
                 .usingRecursiveComparison()
                 .ignoringFields("shown")
                 .isEqualTo(load());
-        assertThat(SettingsFile.read("# nothing\n".getBytes(StandardCharsets.UTF_8), "x"))
+        assertThat(SettingsFile.read("# nothing\n", "x"))
                 .isEmpty();
-        assertThat(SettingsFile.read(new byte[0], "x")).isEmpty();
+        assertThat(SettingsFile.read("", "x")).isEmpty();
     }
 
     @Test
@@ -89,10 +89,15 @@ final class SettingsFileTest {
     }
 
     @Test
+    void readsUtf16WithAMark() {
+        assertThat(load(StandardCharsets.UTF_16, "cluster:", "  rack: Köln")).isEqualTo(load("cluster:", "  rack: Köln"));
+    }
+
+    @Test
     void namesTheLineThatIsNotUtf8() {
         assertThatExceptionOfType(ConfigException.class)
                 .isThrownBy(() -> load(StandardCharsets.ISO_8859_1, "cluster:", "  rack: Köln"))
-                .withMessage("millrace.yaml is not valid UTF-8 (line 3).");
+                .withMessage("millrace.yaml is not valid UTF-8 (line 3). Save it as UTF-8.");
     }
 
     @ParameterizedTest

@@ -1,16 +1,16 @@
 package io.millrace.mirror.source;
 
 import io.millrace.broker.metadata.topic.TopicConfigs;
+import io.millrace.common.TextFiles;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.LinkQuery;
 import io.millrace.protocol.Faults;
-import io.millrace.text.Utf8Text;
+import io.millrace.text.UndecodableTextException;
 import io.millrace.time.Time;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.StringReader;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -72,12 +72,9 @@ public record SourceFiles(@Nullable Path directory, SourceConnector connector, T
             if (bytes.length > MAX_FILE_BYTES) {
                 throw invalid(name, "The file " + file + " is larger than 1 MiB. It must contain client properties.");
             }
-            String text = new String(bytes, StandardCharsets.UTF_8);
-            if (text.indexOf(0) >= 0) {
-                throw invalid(name, "The file " + file + " is UTF-16 or binary. Save it as UTF-8.");
-            }
-            // A byte order mark would become part of the first key, which may be the one that enables TLS.
-            properties.load(new StringReader(Utf8Text.withoutByteOrderMark(text)));
+            properties.load(new StringReader(TextFiles.decode(bytes, "The file " + file)));
+        } catch (UndecodableTextException e) {
+            throw invalid(name, String.valueOf(e.getMessage()));
         } catch (IOException e) {
             throw invalid(name, "The file " + file + " cannot be read (" + e + "). Check its permissions.");
         } catch (IllegalArgumentException e) {

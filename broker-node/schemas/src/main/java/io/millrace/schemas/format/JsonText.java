@@ -15,8 +15,8 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.ValueNode;
+import io.millrace.text.Encoding;
 import io.millrace.text.Quote;
-import io.millrace.text.Utf8Text;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigDecimal;
@@ -154,7 +154,7 @@ public final class JsonText {
     }
 
     private static JsonParser open(ObjectReader reader, String text) throws IOException {
-        JsonParser parser = reader.createParser(Utf8Text.withoutByteOrderMark(text));
+        JsonParser parser = reader.createParser(Encoding.withoutByteOrderMark(text));
         if (parser.nextToken() == null) {
             throw new JsonParseException(parser, "it is empty");
         }

@@ -1,6 +1,6 @@
 package io.millrace.schemas.format;
 
-import io.millrace.text.Utf8Text;
+import io.millrace.text.Encoding;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
@@ -36,7 +36,7 @@ public final class SchemaLimits {
         if (text.indexOf(0) >= 0) {
             throw new InvalidSchemaException("The schema contains zero bytes, as UTF-16 does. Save it as UTF-8.");
         }
-        return Utf8Text.withoutByteOrderMark(text);
+        return Encoding.withoutByteOrderMark(text);
     }
 
     private static long size(String text) {

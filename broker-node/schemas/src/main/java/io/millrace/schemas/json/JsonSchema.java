@@ -11,7 +11,7 @@ import io.millrace.schemas.format.ProblemException;
 import io.millrace.schemas.format.SchemaLimits;
 import io.millrace.schemas.format.StrictUtf8;
 import io.millrace.schemas.format.ValueForm;
-import io.millrace.text.Utf8Text;
+import io.millrace.text.Encoding;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -66,7 +66,7 @@ public final class JsonSchema implements ParsedSchema {
         JsonNode value = JsonText.readValue(json, false);
         try {
             new JsonValidator(Budget.forEncoding(json, 2 * SchemaLimits.MAX_DEPTH)).check(root, value);
-            return StrictUtf8.bytes(Utf8Text.withoutByteOrderMark(json).strip());
+            return StrictUtf8.bytes(Encoding.withoutByteOrderMark(json).strip());
         } catch (ProblemException e) {
             throw new InvalidDataException(e.getMessage());
         }

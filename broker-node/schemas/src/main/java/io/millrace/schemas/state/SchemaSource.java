@@ -4,7 +4,7 @@ import io.millrace.broker.manage.JsonFields;
 import io.millrace.error.FaultException;
 import io.millrace.schemas.format.SchemaLimits;
 import io.millrace.schemas.format.SchemaType;
-import io.millrace.text.Utf8Text;
+import io.millrace.text.Encoding;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
@@ -51,7 +51,7 @@ public record SchemaSource(SchemaType type, String text, List<SchemaReference> r
 
     /** Checks the size and the encoding, removes a byte order mark, and converts all line ends to LF. */
     SchemaSource cleaned() {
-        String clean = Utf8Text.withoutByteOrderMark(text).replace("\r\n", "\n").replace('\r', '\n');
+        String clean = Encoding.withoutByteOrderMark(text).replace("\r\n", "\n").replace('\r', '\n');
         int bytes = clean.getBytes(StandardCharsets.UTF_8).length;
         if (bytes > SchemaLimits.MAX_SCHEMA_BYTES) {
             throw RegistryError.SCHEMA_TOO_LARGE.with("The field 'schema' has " + bytes + " bytes, and the limit is "

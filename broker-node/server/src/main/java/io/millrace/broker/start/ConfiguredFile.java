@@ -2,7 +2,9 @@ package io.millrace.broker.start;
 
 import io.millrace.broker.config.ConfigException;
 import io.millrace.broker.config.Setting;
+import io.millrace.common.TextFiles;
 import io.millrace.error.ErrorCode;
+import io.millrace.text.UndecodableTextException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.AccessDeniedException;
@@ -26,6 +28,15 @@ record ConfiguredFile(Setting<String> setting, Path path) {
             throw refused("The broker's user has no permission to read the file.");
         } catch (IOException e) {
             throw refused("Cannot read the file: " + e.getMessage());
+        }
+    }
+
+    /** @throws ConfigException if the bytes that {@link #read} has returned are not text */
+    String decode(byte[] bytes) {
+        try {
+            return TextFiles.decode(bytes, path.toString());
+        } catch (UndecodableTextException e) {
+            throw new ConfigException(ErrorCode.INVALID_CONFIG, setting.key() + ": " + e.getMessage());
         }
     }
 

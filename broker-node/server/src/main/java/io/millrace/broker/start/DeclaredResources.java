@@ -10,6 +10,7 @@ import io.millrace.broker.manage.DefinitionFile;
 import io.millrace.broker.manage.Definitions;
 import io.millrace.broker.periodic.PeriodicTasks;
 import io.millrace.error.FaultException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -64,7 +65,9 @@ public final class DeclaredResources {
         }
         try {
             return DefinitionFile.parseStrictly(
-                    bytes, new DeclarationChecks(), config.limits().maxBatchBytes());
+                    file.decode(bytes).getBytes(StandardCharsets.UTF_8),
+                    new DeclarationChecks(),
+                    config.limits().maxBatchBytes());
         } catch (FaultException e) {
             throw file.refused(e.fault().message());
         }

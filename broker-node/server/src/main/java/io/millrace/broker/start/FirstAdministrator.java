@@ -13,8 +13,6 @@ import io.millrace.broker.login.Logins;
 import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
-import io.millrace.text.Utf8Text;
-import java.io.CharConversionException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -71,12 +69,7 @@ record FirstAdministrator(String name, ConfiguredFile file) {
 
     /** Returns the only line of the file, without a byte order mark. No error message contains a part of it. */
     String password() {
-        String text;
-        try {
-            text = Utf8Text.decode(file.read(MAX_BYTES));
-        } catch (CharConversionException e) {
-            throw file.refused(String.valueOf(e.getMessage()));
-        }
+        String text = file.decode(file.read(MAX_BYTES));
         if (text.isBlank()) {
             throw file.refused("The file is empty. Write the password into it.");
         }

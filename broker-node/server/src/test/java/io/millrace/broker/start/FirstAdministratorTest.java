@@ -39,6 +39,7 @@ class FirstAdministratorTest {
         for (String end : List.of("", "\n", "\r\n", "\r", "\n\n")) {
             assertThat(read(PASSWORD + end, UTF_8)).isEqualTo(PASSWORD);
             assertThat(read("\uFEFF" + PASSWORD + end, UTF_8)).isEqualTo(PASSWORD);
+            assertThat(read(PASSWORD + end, UTF_16)).isEqualTo(PASSWORD);
         }
     }
 
@@ -59,7 +60,7 @@ class FirstAdministratorTest {
                         .isInstanceOf(ConfigException.class)
                         .hasMessageContainingAll("admin.password-file", cause)
                         .hasMessageNotContaining("battery"));
-        for (Charset other : List.of(UTF_16, UTF_16LE, ISO_8859_1)) {
+        for (Charset other : List.of(UTF_16LE, ISO_8859_1)) {
             assertThatThrownBy(() -> read(PASSWORD, other)).hasMessageContaining("Save it as UTF-8");
         }
         assertThatThrownBy(() -> read(directory.resolve("absent"))).hasMessageContaining("does not exist");
