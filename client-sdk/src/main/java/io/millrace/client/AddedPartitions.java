@@ -7,12 +7,16 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /** Finds the partitions that are added to some topics. It refreshes their metadata in the background. For one thread. */
-final class AddedPartitions {
+public final class AddedPartitions {
     private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final ClusterView cluster;
     private final List<String> topics;
     private long nextRefreshNanos;
+
+    public AddedPartitions(MillraceClient client, List<String> topics) {
+        this(client.cluster(), List.copyOf(topics));
+    }
 
     AddedPartitions(ClusterView cluster, List<String> topics) {
         this.cluster = cluster;
@@ -21,7 +25,7 @@ final class AddedPartitions {
     }
 
     /** Returns the partitions that exist beside these. Does not block. */
-    List<TopicPartition> beside(Set<TopicPartition> known) {
+    public List<TopicPartition> beside(Set<TopicPartition> known) {
         if (cluster.nanos() - nextRefreshNanos >= 0) {
             nextRefreshNanos = cluster.nanos() + REFRESH_NANOS;
             topics.forEach(cluster::refresh);

@@ -1,5 +1,6 @@
 package io.millrace.output;
 
+import io.millrace.common.Directories;
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
@@ -47,10 +48,7 @@ public final class AtomicFile {
     public static void rename(Path from, Path to) throws IOException {
         Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         if (isPosix(to)) {
-            try (FileChannel directory =
-                    FileChannel.open(Objects.requireNonNull(to.toAbsolutePath().getParent()))) {
-                directory.force(true);
-            }
+            Directories.force(Objects.requireNonNull(to.toAbsolutePath().getParent()));
         }
     }
 

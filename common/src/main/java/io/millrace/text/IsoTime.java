@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Parses dates and times of ISO 8601, and the variants that databases and languages print. These have a space for the
  * T, a space before the offset, {@code +00}, or {@code UTC}.
  */
-final class IsoTime {
+public final class IsoTime {
     private static final String OFFSET = "(?: ?(Z|z|UTC|GMT|[+-]\\d\\d(?::?\\d\\d(?::?\\d\\d)?)?)(?:\\[[\\w/+-]+])?)?";
     private static final Pattern EXTENDED = Pattern.compile(
             "(\\d{4})-(\\d\\d)-(\\d\\d)(?:[Tt ](\\d\\d):(\\d\\d)(?::(\\d\\d)(?:[.,](\\d{1,24}))?)?" + OFFSET + ")?");
@@ -27,7 +27,7 @@ final class IsoTime {
 
     private IsoTime() {}
 
-    static boolean isDay(String text) {
+    public static boolean isDay(String text) {
         return DAY.matcher(text).matches();
     }
 
@@ -36,14 +36,11 @@ final class IsoTime {
      * @throws IllegalArgumentException with a message that quotes the text and names the error
      */
     static Instant parse(String text, @Nullable ZoneId zone) {
-        Matcher matcher = EXTENDED.matcher(text);
-        if (!matcher.matches()) {
-            matcher = BASIC.matcher(text);
-            if (!matcher.matches()) {
-                throw new IllegalArgumentException(Quote.of(text)
-                        + " is not a valid time: use a date such as 2001-01-08T00:00Z, or seconds or milliseconds"
-                        + " since 1970");
-            }
+        Matcher matcher = match(text);
+        if (matcher == null) {
+            throw new IllegalArgumentException(Quote.of(text)
+                    + " is not a valid time: use a date such as 2001-01-08T00:00Z, or seconds or milliseconds"
+                    + " since 1970");
         }
         Instant instant;
         try {
@@ -55,6 +52,21 @@ final class IsoTime {
             throw new IllegalArgumentException(Quote.of(text) + " is before 1970, the earliest supported timestamp");
         }
         return instant;
+    }
+
+    /** Returns the time of a text that may be one; otherwise null. It may be before 1970, and is UTC without an offset. */
+    public static @Nullable Instant parseOrNull(String text) {
+        Matcher matcher = match(text);
+        try {
+            return matcher == null ? null : instant(text, matcher, ZoneOffset.UTC);
+        } catch (DateTimeException e) {
+            return null;
+        }
+    }
+
+    private static @Nullable Matcher match(String text) {
+        Matcher matcher = EXTENDED.matcher(text);
+        return matcher.matches() || matcher.usePattern(BASIC).matches() ? matcher : null;
     }
 
     private static Instant instant(String text, Matcher matcher, @Nullable ZoneId zone) {

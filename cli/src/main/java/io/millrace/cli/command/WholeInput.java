@@ -4,6 +4,7 @@ import io.millrace.cli.input.InputFile;
 import io.millrace.cli.input.UnreadableInputException;
 import io.millrace.common.TextFiles;
 import io.millrace.text.UndecodableTextException;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.CharacterCodingException;
@@ -38,6 +39,8 @@ public final class WholeInput {
             }
         } catch (UndecodableTextException e) {
             throw new CliException(ExitCode.REFUSED, String.valueOf(e.getMessage()), e);
+        } catch (EOFException e) {
+            throw new IOException(name + " is corrupt: " + InputFile.TRUNCATED, e);
         } catch (UnreadableInputException e) {
             throw new CliException(ExitCode.REFUSED, name + ": " + e.getMessage(), e);
         }

@@ -2,6 +2,7 @@ package io.millrace.cli.input;
 
 import io.millrace.text.Encoding;
 import io.millrace.text.UndecodableTextException;
+import java.io.EOFException;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * line need not end an import. For progress, the class counts the bytes read from the file itself.
  */
 public final class InputFile implements AutoCloseable {
+    /** The meaning of an {@link EOFException}, which has no message. */
+    public static final String TRUNCATED = "the compressed data is truncated";
+
     private final String name;
     private final long totalBytes;
     private final CountedStream counted;
@@ -117,7 +121,8 @@ public final class InputFile implements AutoCloseable {
      * @param lines the number of lines that were read before
      */
     public UndecodableTextException undecodable(long lines) {
-        return UndecodableTextException.invalid(name, encoding.charset(), lines == 0 ? "near its start" : "after line " + lines);
+        return UndecodableTextException.invalid(
+                name, encoding.charset(), lines == 0 ? "near its start" : "after line " + lines);
     }
 
     public boolean hasByteOrderMark() {

@@ -3,6 +3,7 @@ package io.millrace.cli.input;
 import com.github.luben.zstd.ZstdInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import org.apache.commons.compress.compressors.gzip.GzipCompressorInputStream;
 import org.jspecify.annotations.Nullable;
 
 /** The compression format of a file, detected from its first bytes, whatever its name. */
@@ -73,7 +74,12 @@ enum Packing {
     InputStream unpack(InputStream in) throws IOException {
         return switch (this) {
             case NONE -> in;
-            case GZIP -> new GzipMembers(in);
+            // The JDK's GZIPInputStream takes a damaged member for the end of the file, and drops the rest.
+            case GZIP ->
+                GzipCompressorInputStream.builder()
+                        .setInputStream(in)
+                        .setDecompressConcatenated(true)
+                        .get();
             case ZSTD -> new ZstdInputStream(in);
             default ->
                 throw new UnreadableInputException(

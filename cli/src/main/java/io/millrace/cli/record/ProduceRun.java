@@ -21,6 +21,7 @@ import io.millrace.client.Schemas;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import io.millrace.text.UndecodableTextException;
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.FileSystemException;
@@ -164,7 +165,7 @@ final class ProduceRun {
         } catch (IOException e) {
             throw new IOException(
                     name(input) + " is corrupt" + (reader == null ? "" : " after line " + reader.lineNumber()) + ": "
-                            + e.getMessage(),
+                            + (e instanceof EOFException ? InputFile.TRUNCATED : e.getMessage()),
                     e);
         }
     }
@@ -330,7 +331,10 @@ final class ProduceRun {
         }
         if (stopReason != null) {
             say(stopReason);
-            say(isEndOfInput ? "stopped there; " + before() : "stopped at this line; " + before() + "; use --on-error skip to skip bad lines");
+            say(
+                    isEndOfInput
+                            ? "stopped there; " + before()
+                            : "stopped at this line; " + before() + "; use --on-error skip to skip bad lines");
             return ExitCode.REFUSED;
         }
         return ExitCode.OK;

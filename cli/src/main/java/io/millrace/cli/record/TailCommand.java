@@ -7,15 +7,17 @@ import io.millrace.cli.command.ZoneOption;
 import io.millrace.cli.output.Figures;
 import io.millrace.cli.output.Legible;
 import io.millrace.cli.source.DecodedSource;
-import io.millrace.cli.source.GrowingSource;
 import io.millrace.cli.source.WatchedSource;
+import io.millrace.client.AddedPartitions;
 import io.millrace.client.Consumer;
 import io.millrace.client.ConsumerRecord;
 import io.millrace.client.Header;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -97,7 +99,14 @@ public final class TailCommand extends ClientCommand {
 
     @Override
     protected ExitCode run(MillraceClient client) throws Exception {
-        Set<TopicPartition> partitions = GrowingSource.partitionsOf(client.admin(), topics);
+        Set<TopicPartition> partitions = new LinkedHashSet<>();
+        for (String topic : topics) {
+            client.admin()
+                    .describeTopic(topic)
+                    .partitions()
+                    .forEach(each -> partitions.add(new TopicPartition(topic, each.partition())));
+        }
+        AddedPartitions added = new AddedPartitions(client, topics);
         try (Consumer consumer = client.newConsumer()) {
             consumer.assign(partitions);
             client.admin()
@@ -106,12 +115,7 @@ public final class TailCommand extends ClientCommand {
             ConsumeRun run = new ConsumeRun(
                     terminal,
                     new DecodedSource(
-                            new GrowingSource(
-                                    WatchedSource.of(consumer::poll, consumer, terminal),
-                                    consumer,
-                                    client.admin(),
-                                    topics,
-                                    terminal),
+                            WatchedSource.of(timeout -> poll(consumer, added, timeout), consumer, terminal),
                             display.decoding(client, terminal),
                             this::isWanted),
                     display.format(terminal, pattern),
@@ -127,6 +131,16 @@ public final class TailCommand extends ClientCommand {
             });
             return ExitCode.OK;
         }
+    }
+
+    /** Also reads the partitions that are added to the topics, from their start. */
+    private static List<ConsumerRecord> poll(Consumer consumer, AddedPartitions added, Duration timeout) {
+        List<TopicPartition> partitions = new ArrayList<>(added.beside(consumer.assignment()));
+        if (!partitions.isEmpty()) {
+            partitions.addAll(consumer.assignment());
+            consumer.assign(partitions);
+        }
+        return consumer.poll(timeout);
     }
 
     private boolean isWanted(ConsumerRecord record) {

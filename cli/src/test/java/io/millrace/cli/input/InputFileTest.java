@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
-import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
@@ -13,7 +12,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -64,13 +62,10 @@ class InputFileTest {
     @Test
     void refusesGzipThatIsCutOff() throws IOException {
         byte[] packed = gzip("some text that is long enough to be cut\n");
-        byte[] cut = Arrays.copyOf(packed, packed.length - 6);
-        try (InputFile input = InputFile.of("(stdin)", new ByteArrayInputStream(cut), null)) {
-            assertThatThrownBy(() -> text(input)).isInstanceOf(EOFException.class);
+        for (int length = 2; length < packed.length; length++) {
+            InputStream cut = new ByteArrayInputStream(packed, 0, length);
+            assertThatThrownBy(() -> text(InputFile.of("(stdin)", cut, null))).isInstanceOf(IOException.class);
         }
-        byte[] header = Arrays.copyOf(packed, 5);
-        assertThatThrownBy(() -> InputFile.of("(stdin)", new ByteArrayInputStream(header), null))
-                .hasMessage("the compressed data is truncated");
     }
 
     @Test

@@ -127,8 +127,8 @@ class ProduceRunTest {
             quoteCharacter = '`')
     void namesTheFileAndTheRemediesOfAnotherEncoding(
             String name, String text, Charset charset, String problem, @TempDir Path folder) throws IOException {
-        format = InputFormat.AUTO;
-        Path file = Files.writeString(folder.resolve(name), text.replace('~', '\n').replace('\'', '"'), charset);
+        Path file =
+                Files.writeString(folder.resolve(name), text.replace('~', '\n').replace('\'', '"'), charset);
         assertThat(run("", OnError.STOP).run("t", List.of(file.toString()))).isEqualTo(ExitCode.REFUSED);
         assertThat(fake.err()).contains(problem + ". Save it as UTF-8. Or use --encoding");
     }
@@ -137,13 +137,13 @@ class ProduceRunTest {
     void saysWhereDamagedFileEnds(@TempDir Path folder) throws IOException {
         Path packed = folder.resolve("a.gz");
         try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(packed))) {
-            out.write("{\"k\":1}\n".repeat(1000).getBytes(StandardCharsets.UTF_8));
+            out.write("{\"k\":1}\n".repeat(20_000).getBytes(StandardCharsets.UTF_8));
         }
         byte[] bytes = Files.readAllBytes(packed);
-        Files.write(packed, java.util.Arrays.copyOf(bytes, bytes.length - 4));
+        Files.write(packed, java.util.Arrays.copyOf(bytes, bytes.length - 12));
         assertThatThrownBy(() -> run("", OnError.SKIP).run("t", List.of(packed.toString())))
                 .isInstanceOf(CliException.class)
-                .hasMessageContaining("is corrupt after line")
+                .hasMessageContainingAll("is corrupt after line", "the compressed data is truncated")
                 .satisfies(
                         error -> assertThat(((CliException) error).exitCode()).isEqualTo(ExitCode.FAILURE));
     }

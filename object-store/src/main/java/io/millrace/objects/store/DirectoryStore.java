@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.millrace.common.Directories;
 import io.millrace.objects.store.ObjectStoreException.Kind;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -77,7 +78,7 @@ public final class DirectoryStore implements ObjectStore {
                     createFolder(folder, request);
                 }
                 replace(file, request);
-                sync(folder);
+                Directories.force(folder);
                 return file;
             } catch (NoSuchFileException e) {
                 requireRoot();
@@ -93,7 +94,7 @@ public final class DirectoryStore implements ObjectStore {
             // Its creator may not have synced the parent yet.
         }
         request.nextStep();
-        sync(folder.resolveSibling(""));
+        Directories.force(folder.resolveSibling(""));
     }
 
     private void replace(Path file, FileRequest request) throws IOException {
@@ -128,12 +129,6 @@ public final class DirectoryStore implements ObjectStore {
 
     private static ByteBuffer chunk(FileRequest request) {
         return ByteBuffer.allocate(Math.min(CHUNK_BYTES, request.remaining()));
-    }
-
-    private static void sync(Path folder) throws IOException {
-        try (FileChannel channel = FileChannel.open(folder, READ)) {
-            channel.force(true);
-        }
     }
 
     @Override
@@ -248,7 +243,7 @@ public final class DirectoryStore implements ObjectStore {
             request.nextStep();
             if (Files.deleteIfExists(file)) {
                 // An erased record must not return after a power failure.
-                sync(file.resolveSibling(""));
+                Directories.force(file.resolveSibling(""));
             } else {
                 requireRoot();
             }

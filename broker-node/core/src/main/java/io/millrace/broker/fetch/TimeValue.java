@@ -1,13 +1,12 @@
 package io.millrace.broker.fetch;
 
+import io.millrace.text.IsoTime;
 import java.math.BigDecimal;
 import java.time.DateTimeException;
-import java.time.LocalDate;
+import java.time.Instant;
 import java.time.LocalTime;
-import java.time.ZoneOffset;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -17,13 +16,6 @@ import org.jspecify.annotations.Nullable;
  * @param amount seconds since 1970, days since 1970, or seconds since midnight
  */
 record TimeValue(Kind kind, BigDecimal amount) {
-    private static final Pattern TIMESTAMP = Pattern.compile(
-            "(\\d{4}-\\d\\d-\\d\\d)[Tt ](\\d\\d:\\d\\d(?::\\d\\d(?:[.,]\\d{1,9})?)?) ?(?:[Zz]|UTC|([-+]\\d\\d(?::?\\d\\d)?))?(?:\\[[-+\\w/]{1,40}])?");
-
-    /** The basic format of ISO 8601 has no separators, as in {@code 20240501T100000Z}. */
-    private static final Pattern BASIC = Pattern.compile("^(\\d{4})(\\d\\d)(\\d\\d)[Tt](\\d\\d)(\\d\\d)(\\d\\d)");
-
-    private static final Pattern DATE = Pattern.compile("\\d{4}-\\d\\d-\\d\\d");
     private static final Pattern TIME_OF_DAY = Pattern.compile("\\d\\d:\\d\\d(?::\\d\\d(?:\\.\\d{1,9})?)?");
 
     /** The kinds, with the powers of ten by which stored numbers differ from the amount. */
@@ -42,37 +34,35 @@ record TimeValue(Kind kind, BigDecimal amount) {
 
     /** Reads ISO 8601, in which a timestamp without an offset is in UTC. Returns null for any other text. */
     static @Nullable TimeValue parse(String text) {
-        boolean mayBeBasic = text.length() > 8 && Character.toUpperCase(text.charAt(8)) == 'T';
-        return parseExtended(mayBeBasic ? BASIC.matcher(text).replaceFirst("$1-$2-$3T$4:$5:$6") : text);
-    }
-
-    private static @Nullable TimeValue parseExtended(String text) {
-        if (text.length() < 5 || (text.charAt(4) != '-' && text.charAt(2) != ':')) {
+        // The separators exclude most other texts without a pattern, because a search calls this for each record.
+        if (hasAt(text, 2, ":")) {
+            return parseTimeOfDay(text);
+        }
+        Instant time = hasAt(text, 4, "-") || hasAt(text, 8, "T") ? IsoTime.parseOrNull(text) : null;
+        if (time == null) {
             return null;
         }
+        return IsoTime.isDay(text)
+                ? new TimeValue(Kind.DATE, BigDecimal.valueOf(TimeUnit.SECONDS.toDays(time.getEpochSecond())))
+                : new TimeValue(
+                        Kind.TIMESTAMP,
+                        BigDecimal.valueOf(time.getEpochSecond()).add(BigDecimal.valueOf(time.getNano(), 9)));
+    }
+
+    private static boolean hasAt(String text, int index, String separator) {
+        return text.regionMatches(true, index, separator, 0, 1);
+    }
+
+    private static @Nullable TimeValue parseTimeOfDay(String text) {
         try {
-            Matcher timestamp = TIMESTAMP.matcher(text);
-            if (timestamp.matches()) {
-                LocalTime time = LocalTime.parse(timestamp.group(2).replace(',', '.'));
-                ZoneOffset offset = timestamp.group(3) == null ? ZoneOffset.UTC : ZoneOffset.of(timestamp.group(3));
-                long days = LocalDate.parse(timestamp.group(1)).toEpochDay();
-                long midnight = TimeUnit.DAYS.toSeconds(days) - offset.getTotalSeconds();
-                return new TimeValue(Kind.TIMESTAMP, seconds(time).add(BigDecimal.valueOf(midnight)));
-            }
-            if (DATE.matcher(text).matches()) {
-                return new TimeValue(
-                        Kind.DATE, BigDecimal.valueOf(LocalDate.parse(text).toEpochDay()));
-            }
             return TIME_OF_DAY.matcher(text).matches()
-                    ? new TimeValue(Kind.TIME_OF_DAY, seconds(LocalTime.parse(text)))
+                    ? new TimeValue(
+                            Kind.TIME_OF_DAY,
+                            BigDecimal.valueOf(LocalTime.parse(text).toNanoOfDay(), 9))
                     : null;
         } catch (DateTimeException e) {
             return null;
         }
-    }
-
-    private static BigDecimal seconds(LocalTime time) {
-        return BigDecimal.valueOf(time.toNanoOfDay(), 9);
     }
 
     boolean isSameAs(TimeValue other) {

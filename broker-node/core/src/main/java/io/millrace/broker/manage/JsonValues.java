@@ -10,6 +10,9 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.core.io.JsonEOFException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectReader;
+import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.google.protobuf.ByteString;
 import io.millrace.error.FaultException;
 import io.millrace.protocol.Faults;
@@ -21,7 +24,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -48,6 +50,11 @@ public final class JsonValues {
             .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
             .build();
 
+    private static final ObjectReader OBJECTS = JsonMapper.builder()
+            .enable(DeserializationFeature.USE_LONG_FOR_INTS)
+            .build()
+            .readerForMapOf(Object.class);
+
     private JsonValues() {}
 
     /** Fails with INVALID_REQUEST unless the text is one JSON object. */
@@ -65,7 +72,7 @@ public final class JsonValues {
         try (JsonParser parser = FACTORY.copy().createParser(json)) { // a factory retains the names that it has read
             parser.configure(JsonParser.Feature.STRICT_DUPLICATE_DETECTION, refusesDuplicates);
             if (parser.nextToken() == JsonToken.START_OBJECT) {
-                Map<String, @Nullable Object> object = object(parser);
+                Map<String, @Nullable Object> object = OBJECTS.readValue(parser);
                 if (parser.nextToken() == null) {
                     return object;
                 }
@@ -152,36 +159,6 @@ public final class JsonValues {
             throw new UncheckedIOException("failed to parse a valid text again", e);
         }
         return line;
-    }
-
-    private static Map<String, @Nullable Object> object(JsonParser parser) throws IOException {
-        Map<String, @Nullable Object> object = new LinkedHashMap<>();
-        while (parser.nextToken() != JsonToken.END_OBJECT) {
-            String name = parser.currentName();
-            parser.nextToken();
-            object.put(name, value(parser));
-        }
-        return object;
-    }
-
-    private static List<@Nullable Object> array(JsonParser parser) throws IOException {
-        List<@Nullable Object> array = new ArrayList<>();
-        while (parser.nextToken() != JsonToken.END_ARRAY) {
-            array.add(value(parser));
-        }
-        return array;
-    }
-
-    private static @Nullable Object value(JsonParser parser) throws IOException {
-        return switch (parser.currentToken()) {
-            case START_OBJECT -> object(parser);
-            case START_ARRAY -> array(parser);
-            case VALUE_STRING -> parser.getText();
-            case VALUE_NUMBER_INT -> parser.getLongValue();
-            case VALUE_NUMBER_FLOAT -> parser.getDoubleValue();
-            case VALUE_TRUE, VALUE_FALSE -> parser.getBooleanValue();
-            default -> null;
-        };
     }
 
     /** Returns a value as JSON. The fields of objects are sorted by name, so equal values have the same text. */

@@ -20,6 +20,7 @@ import io.millrace.replication.Leadership;
 import io.millrace.replication.ShardListener;
 import io.millrace.replication.shard.Shard;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -39,13 +40,15 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
+import org.HdrHistogram.Histogram;
+import org.HdrHistogram.Recorder;
 import org.jspecify.annotations.Nullable;
 
 /** The broker's metrics, in the format of Prometheus: names {@code millrace_…}, base units. Thread safe. */
 public final class Metrics implements AutoCloseable {
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final JvmGcMetrics gc = new JvmGcMetrics();
-    private final RecentTimes recentForces = new RecentTimes();
+    private final Recorder recentForceNanos = new Recorder(2);
     private final Set<Integer> shards = ConcurrentHashMap.newKeySet();
 
     public Metrics() {
@@ -411,7 +414,7 @@ public final class Metrics implements AutoCloseable {
             @Override
             public void forced(long nanos) {
                 force.record(nanos, TimeUnit.NANOSECONDS);
-                recentForces.add(nanos);
+                recentForceNanos.recordValue(Math.max(0, nanos));
             }
 
             @Override
@@ -431,9 +434,12 @@ public final class Metrics implements AutoCloseable {
                 .register(registry);
     }
 
-    /** Returns the durations of the forces of all shards since the last call for a quantile. */
-    public RecentTimes recentForces() {
-        return recentForces;
+    /** Returns percentiles of the fsync times of all shards since the last call, in seconds; NaN: there were none. */
+    public double[] takeForcePercentiles(double... percentiles) {
+        Histogram times = recentForceNanos.getIntervalHistogram();
+        return Arrays.stream(percentiles)
+                .map(each -> times.getTotalCount() == 0 ? Double.NaN : times.getValueAtPercentile(each) / 1e9)
+                .toArray();
     }
 
     private static Tags tags(int shard) {

@@ -1,12 +1,14 @@
 package io.millrace.broker.ops;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.millrace.broker.ops.Metrics.Labelled;
+import io.millrace.replication.ShardListener;
 import java.lang.ref.WeakReference;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +21,19 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 class MetricsTest {
+    @Test
+    void givesPercentilesOfTheFsyncsSinceTheLastCall() {
+        try (Metrics metrics = new Metrics()) {
+            ShardListener shard = metrics.listener(1, leadership -> {}, topic -> {}, fenced -> {});
+            for (int millis = 1; millis <= 100; millis++) {
+                shard.forced(millis * 1_000_000L);
+            }
+            assertThat(metrics.takeForcePercentiles(50, 99))
+                    .containsExactly(new double[] {0.050, 0.099}, within(0.001));
+            assertThat(metrics.takeForcePercentiles(50)[0]).isNaN();
+        }
+    }
+
     /** The registry holds what it reads counters from weakly: a function that nobody else holds must not be it. */
     @Test
     void aCounterGoesOnAfterACollectionOfGarbage() {

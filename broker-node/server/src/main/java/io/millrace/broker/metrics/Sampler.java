@@ -245,7 +245,7 @@ public final class Sampler {
         figures.put(of("disk.usable.bytes"), metrics.value("millrace.disk.usable.bytes"));
         figures.put(of("disk.total.bytes"), metrics.value("disk.total"));
         figures.put(of("disk.full"), metrics.value("millrace.disk.full"));
-        double[] forces = metrics.recentForces().takeQuantiles(0.5, 0.99);
+        double[] forces = metrics.takeForcePercentiles(50, 99);
         figures.put(of("broker.force.p50.seconds"), forces[0]);
         figures.put(of("broker.force.p99.seconds"), forces[1]);
         figures.put(of("broker.stalls"), (double) groups.stalls() + metrics.value("millrace.queue.stalls"));
