@@ -102,11 +102,16 @@ class LauncherTest {
 
     /** {@code .ci/install} installs the German locales. */
     @ParameterizedTest
-    @ValueSource(
-            strings = {"LANG=de_DE.ISO-8859-1 LC_CTYPE=C", "LC_ALL=de_DE.ISO-8859-1", "LANG=de_DE.UTF-8 LC_TIME=xx_XX"})
+    @ValueSource(strings = {"LANG=de_DE.ISO-8859-1", "LC_ALL=de_DE.ISO-8859-1"})
     @FullStage
-    void keepsTheLanguageOfMessages(String variables) throws Exception {
-        assertThat(propertiesOfTheRealJava(variables)).contains("sun.jnu.encoding = UTF-8", "user.language = de");
+    void overridesAnInstalledLocaleWithAnotherEncoding(String variables) throws Exception {
+        assertThat(propertiesOfTheRealJava(variables)).contains("sun.jnu.encoding = UTF-8");
+    }
+
+    @Test
+    void passesOnTheLocaleOfTheUserForTheCommandsOfAWorker() throws Exception {
+        assertThat(launch(Map.of("LC_ALL", "POSIX"), "work")).contains("-Dmillrace.user-lc-all=POSIX");
+        assertThat(launch(Map.of(), "work")).contains("-Dmillrace.user-lc-all=");
     }
 
     /** Java falls back to ASCII in more cases than {@code locale charmap} does, so no script can stand in for it. */

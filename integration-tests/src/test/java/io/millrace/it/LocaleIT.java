@@ -66,7 +66,7 @@ class LocaleIT {
         }
     }
 
-    /** By the variable, which counts where the system has the locale, and by the properties of Java, which always count. */
+    /** Sets the variable, which the launcher must override, and the properties of Java, which always count. */
     private static Map<String, String> environment(String name) {
         if (name.equals("POSIX")) {
             return Map.of("LC_ALL", name);

@@ -46,7 +46,7 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
             return new ErrorReport(
                     ExitCode.FAILURE,
                     "the file name " + path.getInput() + " cannot be encoded in the current locale",
-                    "Set LC_ALL=C.UTF-8 or another UTF-8 locale.");
+                    "Install the locale C.UTF-8.");
         }
         if (error instanceof IOException) {
             return new ErrorReport(ExitCode.FAILURE, text(error), "");

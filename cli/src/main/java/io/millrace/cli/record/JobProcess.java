@@ -27,15 +27,19 @@ final class JobProcess implements QueueHandler {
     private final List<String> command;
     private final PrintStream out;
     private final Charset charset;
+    private final @Nullable String userLocale;
 
     /**
      * @param out receives the output of the command
      * @param charset in which this JVM encodes the environment of a process
+     * @param userLocale the value of {@code LC_ALL} that the launcher has replaced; empty: it was not set; null: no
+     *     launcher has started this JVM
      */
-    JobProcess(String command, PrintStream out, Charset charset) {
+    JobProcess(String command, PrintStream out, Charset charset, @Nullable String userLocale) {
         this.command = List.of("/bin/sh", "-c", command);
         this.out = out;
         this.charset = charset;
+        this.userLocale = userLocale;
     }
 
     /** Returns the charset in which this JVM encodes environment variables; the JVM derives it from the locale. */
@@ -48,6 +52,9 @@ final class JobProcess implements QueueHandler {
     @Override
     public void handle(QueueMessage message) throws Exception {
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+        if (userLocale != null) {
+            builder.environment().compute("LC_ALL", (name, own) -> userLocale.isEmpty() ? null : userLocale);
+        }
         describe(message, builder.environment());
         byte @Nullable [] value = message.value();
         Process process = builder.start();
@@ -109,7 +116,7 @@ final class JobProcess implements QueueHandler {
             throw new CliException(
                     ExitCode.FAILURE,
                     "cannot pass \"" + text + "\" to the command in the locale's character set " + charset
-                            + ". Set LC_ALL=C.UTF-8 or another UTF-8 locale");
+                            + ". Install the locale C.UTF-8");
         }
         return text;
     }

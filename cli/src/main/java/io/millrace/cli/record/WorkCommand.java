@@ -73,7 +73,11 @@ public final class WorkCommand extends ClientCommand {
     protected ExitCode run(MillraceClient client) throws Exception {
         QueueSettings settings = client.queues().describe(queue).queue().settings();
         WorkRun run = new WorkRun(
-                new JobProcess(command, terminal.out(), JobProcess.environmentCharset()),
+                new JobProcess(
+                        command,
+                        terminal.out(),
+                        JobProcess.environmentCharset(),
+                        System.getProperty("millrace.user-lc-all")),
                 concurrency,
                 settings.maxFailures(),
                 max == null ? Long.MAX_VALUE : max);

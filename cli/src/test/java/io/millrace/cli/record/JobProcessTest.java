@@ -16,11 +16,12 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class JobProcessTest {
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
+    private String userLocale = "";
 
     private void handle(String command, String key, byte[] value) throws Exception {
         QueueMessage message =
                 new QueueMessage("t", 0, 0, 1, 0, 0, key.getBytes(StandardCharsets.UTF_8), value, List.of(), "");
-        new JobProcess(command, new PrintStream(out, true, StandardCharsets.UTF_8), StandardCharsets.UTF_8)
+        new JobProcess(command, new PrintStream(out, true, StandardCharsets.UTF_8), StandardCharsets.UTF_8, userLocale)
                 .handle(message);
     }
 
@@ -44,6 +45,14 @@ class JobProcessTest {
     }
 
     @Test
+    void givesTheCommandTheLocaleOfTheUser() throws Exception {
+        handle("echo ${LC_ALL-unset}", "k", new byte[0]);
+        userLocale = "POSIX";
+        handle("echo ${LC_ALL-unset}", "k", new byte[0]);
+        assertThat(out.toString(StandardCharsets.UTF_8)).isEqualTo("unset\nPOSIX\n");
+    }
+
+    @Test
     void needsNoReaderOfTheMessage() throws Exception {
         handle("exec <&-; echo done", "k", new byte[1_000_000]);
         assertThat(out.toString(StandardCharsets.UTF_8)).isEqualTo("done\n");
@@ -62,10 +71,10 @@ class JobProcessTest {
 
     @Test
     void refusesToHandOverMangledText() {
-        JobProcess ascii = new JobProcess("true", System.out, StandardCharsets.US_ASCII);
+        JobProcess ascii = new JobProcess("true", System.out, StandardCharsets.US_ASCII, null);
         byte[] key = "Zo\u00eb".getBytes(StandardCharsets.UTF_8);
         assertThatThrownBy(() -> ascii.handle(new QueueMessage("t", 0, 0, 1, 0, 0, key, null, List.of(), "")))
                 .isInstanceOf(CliException.class)
-                .hasMessageContaining("the locale's character set US-ASCII. Set LC_ALL=C.UTF-8");
+                .hasMessageContaining("the locale's character set US-ASCII. Install the locale C.UTF-8");
     }
 }
