@@ -1,6 +1,7 @@
 package io.millrace.client;
 
 import io.millrace.error.Fault;
+import io.millrace.text.Addresses;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -12,7 +13,7 @@ public final class NotLeaderException extends MillraceException {
 
     NotLeaderException(Fault fault, @Nullable Throwable cause) {
         super(fault, cause);
-        this.leader = fault.detail() instanceof Fault.Leader to ? to.host() + ":" + to.port() : null;
+        this.leader = fault.detail() instanceof Fault.Leader to ? Addresses.format(to.host(), to.port()) : null;
     }
 
     /** Returns the leader's {@code host:port}, if known. */

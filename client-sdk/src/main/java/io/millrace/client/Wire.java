@@ -1,6 +1,7 @@
 package io.millrace.client;
 
 import io.millrace.client.transport.StatusTranslator;
+import io.millrace.text.Addresses;
 import io.millrace.v1.BrokerDescription;
 import io.millrace.v1.DescribeClusterResponse;
 import io.millrace.v1.FaultTolerance;
@@ -143,7 +144,7 @@ final class Wire {
                 each.getVersion(),
                 each.getFormats(),
                 each.getKafkaEndpointsList().stream()
-                        .map(one -> one.getHost() + ":" + one.getPort())
+                        .map(one -> Addresses.format(one.getHost(), one.getPort()))
                         .toList(),
                 each.getSecurity());
     }

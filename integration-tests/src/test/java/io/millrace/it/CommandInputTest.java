@@ -56,6 +56,19 @@ final class CommandInputTest {
     }
 
     @Test
+    void commandsThatCallEachBrokerReachAnIpv6Address() {
+        try (TestBroker broker = TestBroker.start(directory.resolve("broker"), "listen.host=[::1]")) {
+            String address = "[::1]:" + broker.port("grpc");
+            CliTool cli = CliTool.in(directory, address);
+            assertThat(cli.run("cluster", "status").out()).contains(address);
+            for (CliTool.Run run : List.of(cli.run("doctor"), cli.run("cluster", "secure", "--check"))) {
+                assertThat(run.exitCode()).as("%s", run).isIn(0, 1);
+                assertThat(run.out() + run.err()).doesNotContain("brackets", "unreachable");
+            }
+        }
+    }
+
+    @Test
     void aBodyFromAFileIsPublishedUnchanged(@Shared TestBroker broker, @UniqueName String queue) throws IOException {
         String body = "\"hello\"  # it's\r\n";
         run(broker, 0, "queue declare " + queue + " --arguments @" + file("{\"x-max-length\": 5}", UTF_8));

@@ -1,6 +1,7 @@
 package io.millrace.management;
 
 import com.google.common.net.InetAddresses;
+import io.millrace.text.Addresses;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.List;
@@ -102,7 +103,7 @@ public record ClientConnection(
 
         @Override
         public String toString() {
-            return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
+            return Addresses.format(host, port);
         }
     }
 

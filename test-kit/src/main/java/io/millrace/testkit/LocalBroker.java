@@ -5,6 +5,7 @@ import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.config.ConfigLoader;
 import io.millrace.broker.process.Environment;
 import io.millrace.common.Directories;
+import io.millrace.text.Addresses;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -74,7 +75,7 @@ final class LocalBroker implements AutoCloseable {
     private String address(String listener) {
         return broker.clientPorts().stream()
                 .filter(port -> port.name().equals(listener))
-                .map(port -> port.host() + ":" + port.number())
+                .map(port -> Addresses.format(port.host(), port.number()))
                 .findFirst()
                 .orElseThrow();
     }

@@ -24,6 +24,7 @@ import io.millrace.kafka.metrics.Rebalances;
 import io.millrace.kafka.wire.KafkaServer;
 import io.millrace.kafka.wire.WarmUp;
 import io.millrace.management.ClientConnection;
+import io.millrace.text.Addresses;
 import io.millrace.time.Time;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -152,7 +153,7 @@ public final class KafkaListener implements AutoCloseable {
                     "plaintext",
                     one.advertisedHost().isEmpty() ? config.listen().reachedAt() : one.advertisedHost(),
                     one.advertisedPort() == 0 ? server.port() : one.advertisedPort());
-            LOG.info("Kafka clients connect to {}:{}", listener.host(), listener.port());
+            LOG.info("Kafka clients connect to {}", Addresses.format(listener.host(), listener.port()));
             listeners.add(listener);
             if (one.listener().equals(LISTENER) && !config.tls().security().isLoginRequired()) {
                 Threads.numbered("broker-kafka-warm-up")

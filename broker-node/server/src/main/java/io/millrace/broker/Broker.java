@@ -31,6 +31,7 @@ import io.millrace.replication.extent.BlockSource;
 import io.millrace.replication.shard.Shard;
 import io.millrace.schemas.registry.SchemaRegistry;
 import io.millrace.schemas.rest.RegistryApi;
+import io.millrace.text.Addresses;
 import io.millrace.tiered.TieredStorage;
 import java.util.List;
 import java.util.UUID;
@@ -94,11 +95,10 @@ public final class Broker implements RunningBroker {
         firstLogin = active.isRegistered() ? listeners.firstLogin(host) : null;
         new OpenWarning(config, host.tls().level(), host.tls().isOn(), listeners.ports()).start(core.tasks());
         LOG.info(
-                "Started broker {} of cluster {} on {}:{} (http {}), shards {}, data directory {}",
+                "Started broker {} of cluster {} on {} (http {}), shards {}, data directory {}",
                 config.cluster().brokerId(),
                 clusterId(),
-                host(),
-                grpcPort(),
+                Addresses.format(host(), grpcPort()),
                 httpPort(),
                 shards().ids(),
                 host.directory().root());

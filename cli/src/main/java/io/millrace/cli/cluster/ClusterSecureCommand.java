@@ -7,6 +7,7 @@ import io.millrace.cli.output.Table;
 import io.millrace.client.ClusterDescription;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.UnreadyClients;
+import io.millrace.text.Addresses;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,7 +53,7 @@ final class ClusterSecureCommand extends ListingCommand {
         for (ClusterDescription.Broker broker : client.admin().describeCluster().brokers()) {
             if (!broker.state().equals("removed")) {
                 try (MillraceClient alone =
-                        connection.openAlone(terminal, broker.host() + ":" + broker.port(), PATIENCE)) {
+                        connection.openAlone(terminal, Addresses.format(broker.host(), broker.port()), PATIENCE)) {
                     answers.add(new Answer(broker.id(), alone.access().unreadyClients()));
                 }
             }

@@ -6,6 +6,7 @@ import io.millrace.cli.output.Figures;
 import io.millrace.cli.output.Table;
 import io.millrace.client.ClusterDescription;
 import io.millrace.client.MillraceClient;
+import io.millrace.text.Addresses;
 import java.util.List;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -91,7 +92,7 @@ public final class ClusterStatusCommand extends ListingCommand {
         for (ClusterDescription.Broker broker : cluster.brokers()) {
             brokers.row(
                     broker.id(),
-                    broker.host() + ":" + broker.port(),
+                    Addresses.format(broker.host(), broker.port()),
                     broker.rack().isEmpty() ? "-" : broker.rack(),
                     broker.version().isEmpty() ? "-" : broker.version(),
                     (broker.state().isEmpty() ? "active" : broker.state()) + (broker.reachable() ? "" : ", silent"),

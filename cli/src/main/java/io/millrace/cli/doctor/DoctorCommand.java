@@ -13,6 +13,7 @@ import io.millrace.client.Backups;
 import io.millrace.client.ClusterDescription;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
+import io.millrace.text.Addresses;
 import io.millrace.time.Time;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -189,7 +190,7 @@ public final class DoctorCommand extends TerminalCommand {
     }
 
     private BrokerLook look(ClusterDescription.Broker broker, String clusterId) {
-        String address = broker.host() + ":" + broker.port();
+        String address = Addresses.format(broker.host(), broker.port());
         try (MillraceClient client = connection.openAlone(terminal, address, PATIENCE)) {
             Duration shortest = PATIENCE;
             Duration ahead = null;

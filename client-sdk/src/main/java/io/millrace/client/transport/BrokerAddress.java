@@ -1,5 +1,6 @@
 package io.millrace.client.transport;
 
+import io.millrace.text.Addresses;
 import java.util.Arrays;
 import java.util.List;
 
@@ -53,6 +54,6 @@ public record BrokerAddress(String host, int port) {
 
     @Override
     public String toString() {
-        return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
+        return Addresses.format(host, port);
     }
 }

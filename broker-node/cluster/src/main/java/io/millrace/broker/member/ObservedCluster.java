@@ -5,6 +5,7 @@ import io.millrace.broker.ops.ReplicaState;
 import io.millrace.broker.placement.Seat;
 import io.millrace.broker.placement.Seen;
 import io.millrace.replication.RaftVoter;
+import io.millrace.text.Addresses;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -73,7 +74,7 @@ final class ObservedCluster {
             }
             if (seat.equals(leader)) {
                 own = member.index();
-                address = member.seat().host() + ":" + member.seat().raftPort();
+                address = Addresses.format(member.seat().host(), member.seat().raftPort());
             }
         }
         return new Seen.Shard(

@@ -10,6 +10,7 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.protocol.Faults;
+import io.millrace.text.Addresses;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Set;
@@ -76,7 +77,7 @@ public final class PeerServer implements Introduction, AutoCloseable {
             throw Faults.failed(
                     ErrorCode.PORT_IN_USE,
                     "port/" + address.getPort(),
-                    "Cannot listen on " + address.getHostString() + ":" + address.getPort()
+                    "Cannot listen on " + Addresses.format(address.getHostString(), address.getPort())
                             + " for other brokers: " + e.getMessage()
                             + ". Stop the process that uses the port, or set cluster.port.",
                     e);

@@ -1,5 +1,7 @@
 package io.millrace.broker.frontend;
 
+import io.millrace.text.Addresses;
+
 /**
  * A port that the broker listens on.
  *
@@ -9,6 +11,6 @@ package io.millrace.broker.frontend;
 public record OpenPort(String name, String host, int number) {
     @Override
     public String toString() {
-        return name + " " + host + ":" + number;
+        return name + " " + Addresses.format(host, number);
     }
 }

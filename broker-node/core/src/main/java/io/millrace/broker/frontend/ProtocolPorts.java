@@ -11,6 +11,7 @@ import io.millrace.broker.http.HttpServer;
 import io.millrace.broker.login.ClientLogins;
 import io.millrace.error.ErrorCode;
 import io.millrace.protocol.Faults;
+import io.millrace.text.Addresses;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -63,13 +64,13 @@ public final class ProtocolPorts implements AutoCloseable {
         String option = setting.key() + " (--" + name + "-port)";
         int port = bind.apply(host, wanted.number());
         if (port >= 0) {
-            LOG.info("Listening for {} clients on {}:{}", title, host, port);
+            LOG.info("Listening for {} clients on {}", title, Addresses.format(host, port));
             ports.add(new OpenPort(name, host, port));
         } else if (wanted.isRequired()) {
             throw Faults.failed(
                     ErrorCode.PORT_IN_USE,
                     "port/" + wanted.number(),
-                    "Cannot listen for " + title + " clients on " + host + ":" + wanted.number()
+                    "Cannot listen for " + title + " clients on " + Addresses.format(host, wanted.number())
                             + ". Stop the process that uses the port, or set " + option
                             + " to another port, to 0 for any free port, or to -1 to disable the listener.");
         } else {

@@ -12,6 +12,7 @@ import io.millrace.common.Threads;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.protocol.Faults;
+import io.millrace.text.Addresses;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.net.InetSocketAddress;
@@ -110,7 +111,7 @@ public final class OpsServer implements AutoCloseable {
             throw Faults.failed(
                     ErrorCode.PORT_IN_USE,
                     "port/" + address.getPort(),
-                    "Cannot listen on " + address.getHostString() + ":" + address.getPort() + ": "
+                    "Cannot listen on " + Addresses.format(address.getHostString(), address.getPort()) + ": "
                             + e.getMessage()
                             + ". Stop the process that uses the port, or set http.port (--http-port; 0 picks a free port).",
                     e);

@@ -4,6 +4,7 @@ import io.millrace.broker.access.TokenText;
 import io.millrace.error.ErrorCode;
 import io.millrace.output.AtomicFile;
 import io.millrace.protocol.Faults;
+import io.millrace.text.Addresses;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -84,7 +85,7 @@ public final class AdminToken {
         } else if (bound.isLoopbackAddress()) {
             host = bound.getHostAddress();
         }
-        return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
+        return Addresses.format(host, port);
     }
 
     boolean accepts(TokenText text) {

@@ -58,6 +58,7 @@ import io.millrace.broker.tls.ClientCertificate;
 import io.millrace.error.ErrorCode;
 import io.millrace.management.ClientConnection;
 import io.millrace.protocol.Faults;
+import io.millrace.text.Addresses;
 import io.millrace.v1.FetchServiceGrpc;
 import io.millrace.v1.GroupServiceGrpc;
 import io.millrace.v1.ProduceServiceGrpc;
@@ -257,8 +258,10 @@ public final class GrpcServer {
             throw Faults.failed(
                     ErrorCode.PORT_IN_USE,
                     "port/" + settings.address().getPort(),
-                    "Cannot listen on " + settings.address().getHostString() + ":"
-                            + settings.address().getPort() + ": " + reason(e)
+                    "Cannot listen on "
+                            + Addresses.format(
+                                    settings.address().getHostString(),
+                                    settings.address().getPort()) + ": " + reason(e)
                             + ". Stop the process that is using the port, or change listen.port (--port; 0 selects a"
                             + " free port).",
                     e);

@@ -5,12 +5,12 @@ import static io.millrace.kafka.settings.SettingType.INT;
 import static io.millrace.kafka.settings.SettingType.LONG;
 import static io.millrace.kafka.settings.SettingType.STRING;
 
-import com.google.common.net.HostAndPort;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.kafka.group.state.ConsumerGroup;
 import io.millrace.kafka.settings.Shown.Source;
 import io.millrace.kafka.settings.Shown.Synonym;
+import io.millrace.text.Addresses;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -36,7 +36,7 @@ public final class BrokerSettings {
             TopicSettings topics) {
         BrokerSettings settings = new BrokerSettings(topics.defaults());
         String protocol = config.tls().security().isLoginRequired() ? "SASL_SSL" : "PLAINTEXT";
-        String address = protocol + "://" + HostAndPort.fromParts(listener.host(), listener.port());
+        String address = protocol + "://" + Addresses.format(listener.host(), listener.port());
         settings.add("advertised.listeners", STRING, address);
         settings.add("auto.create.topics.enable", BOOLEAN, config.kafka().createsTopics());
         settings.add("broker.id", INT, self.id());

@@ -1,6 +1,7 @@
 package io.millrace.kafka.source;
 
 import io.millrace.error.FaultException;
+import io.millrace.text.Addresses;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -230,7 +231,7 @@ final class SourceClient implements AutoCloseable {
     }
 
     private static String address(Node node) {
-        return node.host() + ":" + node.port();
+        return Addresses.format(node.host(), node.port());
     }
 
     /** Any thread. */

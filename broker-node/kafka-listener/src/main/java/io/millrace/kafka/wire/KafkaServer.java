@@ -16,6 +16,7 @@ import io.millrace.kafka.metrics.KafkaTraffic;
 import io.millrace.kafka.security.ConnectionLogin;
 import io.millrace.management.ClientConnection;
 import io.millrace.protocol.Faults;
+import io.millrace.text.Addresses;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
@@ -100,7 +101,7 @@ public final class KafkaServer implements AutoCloseable {
             throw Faults.failed(
                     ErrorCode.PORT_IN_USE,
                     "port/" + address.getPort(),
-                    "Cannot listen for Kafka clients on " + address.getHostString() + ":" + address.getPort()
+                    "Cannot listen for Kafka clients on " + Addresses.format(address.getHostString(), address.getPort())
                             + ": " + e.getMessage()
                             + ". Stop the process that uses the port, or set kafka.port (--kafka-port; 0 picks"
                             + " a free port).",

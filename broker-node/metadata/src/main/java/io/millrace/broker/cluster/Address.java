@@ -1,5 +1,6 @@
 package io.millrace.broker.cluster;
 
+import io.millrace.text.Addresses;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -13,7 +14,7 @@ public record Address(String host, int port) {
     public Address {
         host = host.toLowerCase(Locale.ROOT);
         if (host.isBlank() || port < 1 || port > 65_535) {
-            throw new IllegalArgumentException("'" + host + ":" + port + "' is not host:port");
+            throw new IllegalArgumentException("'" + Addresses.format(host, port) + "' is not host:port");
         }
     }
 
@@ -49,6 +50,6 @@ public record Address(String host, int port) {
 
     @Override
     public String toString() {
-        return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
+        return Addresses.format(host, port);
     }
 }

@@ -2,6 +2,7 @@ package io.millrace.broker.config;
 
 import io.millrace.error.ErrorCode;
 import io.millrace.management.BrokerDetails;
+import io.millrace.text.Addresses;
 import io.millrace.text.Durations;
 import io.millrace.text.Sizes;
 import java.time.Duration;
@@ -92,6 +93,20 @@ public final class Setting<T extends Comparable<? super T>> {
     /** @param defaultText null: the setting is required */
     static Setting<String> text(String key, @Nullable String defaultText, String meaning) {
         return new Setting<>(key, "text", String::strip, value -> value, null, null, List.of(), defaultText, meaning);
+    }
+
+    /** A host name or address. An IPv6 address may be written in brackets, which are not part of the value. */
+    static Setting<String> host(String key, String defaultText, String meaning) {
+        return new Setting<String>(
+                key,
+                "text",
+                text -> Addresses.withoutBrackets(text.strip()),
+                value -> value,
+                null,
+                null,
+                List.of(),
+                defaultText,
+                meaning);
     }
 
     static Setting<Boolean> bool(String key, String defaultText, String meaning) {

@@ -19,14 +19,14 @@ public final class Settings {
             "data-directory",
             null,
             "Directory in which the broker stores all its data. Required. Each broker needs its own directory.");
-    public static final Setting<String> LISTEN_HOST = Setting.text(
+    public static final Setting<String> LISTEN_HOST = Setting.host(
             "listen.host",
             "127.0.0.1",
             "Address that the gRPC and HTTP ports listen on. If it is not a loopback address, a new broker"
                     + " requires TLS and authentication by default; see the setting security.");
     public static final Setting<Integer> LISTEN_PORT =
             Setting.number("listen.port", 0, 65_535, "7070", "Port for gRPC clients. 0 picks a free port.");
-    public static final Setting<String> ADVERTISED_HOST = Setting.text(
+    public static final Setting<String> ADVERTISED_HOST = Setting.host(
             "listen.advertised-host",
             "",
             "Host name that the broker advertises to clients. If empty, listen.host is used, or the host"
@@ -84,12 +84,12 @@ public final class Settings {
             "3s",
             "How long a seed that is in no cluster listens for members of an existing one before it agrees to form a new"
                     + " one. Running members that can reach it call within two seconds.");
-    public static final Setting<String> CLUSTER_HOST = Setting.text(
+    public static final Setting<String> CLUSTER_HOST = Setting.host(
             "cluster.host",
             "",
             "Address that the three inter-broker ports listen on. If empty, listen.host is used. In a"
                     + " secured cluster, brokers authenticate with certificates; otherwise use a private network.");
-    public static final Setting<String> CLUSTER_ADVERTISED_HOST = Setting.text(
+    public static final Setting<String> CLUSTER_ADVERTISED_HOST = Setting.host(
             "cluster.advertised-host",
             "",
             "Host name that the broker advertises to other brokers. If empty, cluster.host is used, or the"
@@ -335,12 +335,12 @@ public final class Settings {
             65_535,
             AUTO,
             "Port for Kafka clients. 0 picks a free port, and -1 disables the listener. With auto, an unsecured standalone broker listens on port 9092 of the loopback address, and other brokers do not listen. auto also disables the listener if port 9092 is in use, or if listen.port is 0. if-free is like 9092, but disables the listener if that port is in use. In a cluster, set this port on all brokers or on none.");
-    public static final Setting<String> KAFKA_HOST = Setting.text(
+    public static final Setting<String> KAFKA_HOST = Setting.host(
             "kafka.host",
             "",
             "Address that the Kafka port listens on. If empty, listen.host is used. Ignored if kafka.port is"
                     + " auto.");
-    public static final Setting<String> KAFKA_ADVERTISED_HOST = Setting.text(
+    public static final Setting<String> KAFKA_ADVERTISED_HOST = Setting.host(
             "kafka.advertised-host",
             "",
             "Host name that the broker advertises to Kafka clients. If empty, listen.advertised-host is used.");
@@ -358,7 +358,7 @@ public final class Settings {
             "Port of a second Kafka listener, for clients in networks that reach the brokers at different"
                     + " addresses. 0 picks a free port, and -1 disables the listener. Requires kafka.port. In a"
                     + " cluster, set it on all brokers or on none.");
-    public static final Setting<String> KAFKA_OUTSIDE_ADVERTISED_HOST = Setting.text(
+    public static final Setting<String> KAFKA_OUTSIDE_ADVERTISED_HOST = Setting.host(
             "kafka.outside-advertised-host",
             "",
             "Host name that the broker advertises to Kafka clients on kafka.outside-port. If empty, the host"
@@ -500,7 +500,7 @@ public final class Settings {
             65_535,
             "-1",
             "Port of the schema registry's REST API, usually 8081. 0 picks a free port, and -1 disables the API. The console, the CLI and the decoding of records do not need it.");
-    public static final Setting<String> SCHEMA_REGISTRY_HOST = Setting.text(
+    public static final Setting<String> SCHEMA_REGISTRY_HOST = Setting.host(
             "schema-registry.host",
             "",
             "Address that the schema registry's port listens on. If empty, a secured broker uses listen.host, and any other broker uses the loopback address.");
@@ -520,7 +520,7 @@ public final class Settings {
             65_535,
             AUTO,
             "Port of the RabbitMQ management HTTP API, on the same address as the AMQP port. 0 picks a free port, and -1 disables the API. With auto, an unsecured broker with an AMQP port listens on port 15672, unless that port is in use or listen.port is 0. A secured broker needs an explicit port.");
-    public static final Setting<String> AMQP_HOST = Setting.text(
+    public static final Setting<String> AMQP_HOST = Setting.host(
             "amqp.host",
             "",
             "Address that the AMQP port listens on. If empty, a secured broker uses listen.host, and any"

@@ -6,6 +6,7 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.scale.ShardChanges;
 import io.millrace.broker.placement.MoveVerification.Obstacle;
+import io.millrace.text.Addresses;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -402,7 +403,7 @@ public final class Reconciler {
         Peer peer = broker == null ? null : broker.peer();
         return shard.voters().size() == 1
                 && peer != null
-                && !shard.leaderAddress().equals(peer.host() + ":" + peer.raftPort());
+                && !shard.leaderAddress().equals(Addresses.format(peer.host(), peer.raftPort()));
     }
 
     private static boolean needsPair(Seen.Shard shard, Set<Seat> missing) {

@@ -36,6 +36,11 @@ final class SettingsFileTest {
     }
 
     @Test
+    void theBracketsOfAnIpv6AddressAreNoPartOfAHost() {
+        assertThat(load("listen:", "  host: '[::1]'").listen().host()).isEqualTo("::1");
+    }
+
+    @Test
     void refusesWhatStandsTwice() {
         assertRefused(
                 "storage appears twice in millrace.yaml, in lines 2 and 6",
@@ -70,8 +75,7 @@ final class SettingsFileTest {
                 .usingRecursiveComparison()
                 .ignoringFields("shown")
                 .isEqualTo(load());
-        assertThat(SettingsFile.read("# nothing\n", "x"))
-                .isEmpty();
+        assertThat(SettingsFile.read("# nothing\n", "x")).isEmpty();
         assertThat(SettingsFile.read("", "x")).isEmpty();
     }
 
@@ -90,7 +94,8 @@ final class SettingsFileTest {
 
     @Test
     void readsUtf16WithAMark() {
-        assertThat(load(StandardCharsets.UTF_16, "cluster:", "  rack: Köln")).isEqualTo(load("cluster:", "  rack: Köln"));
+        assertThat(load(StandardCharsets.UTF_16, "cluster:", "  rack: Köln"))
+                .isEqualTo(load("cluster:", "  rack: Köln"));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.millrace.broker.start;
 
+import io.millrace.text.Addresses;
 import java.util.List;
 
 /** The address at which the operator of a broker opens its console. */
@@ -11,9 +12,7 @@ public final class ConsoleUrl {
         String host = isSecured ? advertisedHost : boundHost;
         if (List.of("0.0.0.0", "::", "[::]").contains(host)) {
             host = "localhost";
-        } else if (host.contains(":") && !host.startsWith("[")) {
-            host = "[" + host + "]";
         }
-        return (isSecured ? "https://" : "http://") + host + ":" + port + "/";
+        return (isSecured ? "https://" : "http://") + Addresses.format(host, port) + "/";
     }
 }

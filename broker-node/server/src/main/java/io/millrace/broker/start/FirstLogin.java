@@ -1,5 +1,6 @@
 package io.millrace.broker.start;
 
+import io.millrace.text.Addresses;
 import io.millrace.text.Quote;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +20,7 @@ final class FirstLogin {
         String variable = dataDirectory.equals(STANDARD_DIRECTORY)
                 ? ""
                 : "MILLRACE_DATA_DIRECTORY=" + Quote.forShell(dataDirectory.toString()) + " ";
-        String address = (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
+        String address = Addresses.format(host, port);
         return """
 
                 This broker is secured: clients must use TLS and authenticate. No users exist yet. Create an administrator on

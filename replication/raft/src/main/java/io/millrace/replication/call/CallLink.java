@@ -3,6 +3,7 @@ package io.millrace.replication.call;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.millrace.replication.net.HostNames;
 import io.millrace.replication.net.Wire;
+import io.millrace.text.Addresses;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -145,6 +146,6 @@ final class CallLink {
 
     @Override
     public String toString() {
-        return host + ":" + port;
+        return Addresses.format(host, port);
     }
 }

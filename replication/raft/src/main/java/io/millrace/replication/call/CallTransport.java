@@ -3,6 +3,7 @@ package io.millrace.replication.call;
 import io.millrace.replication.net.HostNames;
 import io.millrace.replication.net.PeerConnectionLimit;
 import io.millrace.replication.net.Wire;
+import io.millrace.text.Addresses;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -87,7 +88,7 @@ public final class CallTransport implements AutoCloseable {
         if (!binding.isSuccess()) {
             stop(loop);
             throw new IOException(
-                    "cannot listen for inter-broker connections on " + host + ":" + port + ": "
+                    "cannot listen for inter-broker connections on " + Addresses.format(host, port) + ": "
                             + binding.cause().getMessage(),
                     binding.cause());
         }

@@ -12,6 +12,7 @@ import io.millrace.replication.peer.payload.PayloadId;
 import io.millrace.replication.peer.payload.PeerListener;
 import io.millrace.replication.peer.payload.ReceivedPayload;
 import io.millrace.replication.peer.payload.ShardLeader;
+import io.millrace.text.Addresses;
 import io.millrace.time.Backoff;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
@@ -268,7 +269,7 @@ final class PeerLink implements Greeting.Outcome {
                         LandingAllocator landing = new LandingAllocator();
                         Sockets.configure(fresh, landing);
                         fresh.attr(Sockets.LANDING).set(landing);
-                        config.wire().connecting(fresh, broker, address.host() + ":" + address.port());
+                        config.wire().connecting(fresh, broker, Addresses.format(address.host(), address.port()));
                         fresh.pipeline()
                                 .addLast(new Greeting(
                                         hello, address, config.times().handshake(), PeerLink.this));

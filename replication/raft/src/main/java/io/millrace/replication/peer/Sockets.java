@@ -1,6 +1,7 @@
 package io.millrace.replication.peer;
 
 import io.millrace.replication.peer.frame.PayloadBuffers;
+import io.millrace.text.Addresses;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -38,8 +39,8 @@ final class Sockets {
                 .awaitUninterruptibly();
         if (!binding.isSuccess()) {
             throw new IOException(
-                    "cannot listen for inter-broker connections on " + config.host() + ":" + config.port() + ": "
-                            + binding.cause().getMessage(),
+                    "cannot listen for inter-broker connections on " + Addresses.format(config.host(), config.port())
+                            + ": " + binding.cause().getMessage(),
                     binding.cause());
         }
         return binding.channel();

@@ -61,6 +61,7 @@ final class RaftGroupAdmin {
         return peer(voter, 0);
     }
 
+    /** The address is stored in the Raft log, with the host as it is. It is not for clients, so IPv6 has no brackets. */
     private static RaftPeer peer(RaftVoter voter, int priority) {
         return RaftPeer.newBuilder()
                 .setId(voter.peerId())
