@@ -32,6 +32,16 @@ final class BucketRules {
             TransitionStorageClass.INTELLIGENT_TIERING,
             TransitionStorageClass.GLACIER_IR);
 
+    /** The error codes for a setting that is absent, and for one that the server does not have. */
+    private static final Set<String> ABSENT = Set.of(
+            "NoSuchLifecycleConfiguration",
+            "NoSuchObjectLockConfiguration",
+            "ObjectLockConfigurationNotFound",
+            "ObjectLockConfigurationNotFoundError",
+            "NotImplemented",
+            "NotSupported",
+            "UnsupportedOperation");
+
     private final String bucket;
     private final String prefix;
     private final List<String> unchecked = new ArrayList<>();
@@ -80,12 +90,14 @@ final class BucketRules {
             return Optional.of(request.get());
         } catch (S3Exception e) {
             String failure = "Cannot check the " + setting + " of bucket " + bucket + ": ";
-            switch (e.statusCode()) {
-                case 400, 404, 405, 501 -> {}
-                case 401, 403 ->
-                    unchecked.add(failure + "access is denied. Grant " + permission + ", or check by hand");
-                default -> unchecked.add(failure + "the server answered with status " + e.statusCode() + ". Try again");
+            String code = Refusals.code(e);
+            if (e.statusCode() == 405 || e.statusCode() == 501 || ABSENT.contains(code)) {
+                return Optional.empty();
             }
+            unchecked.add(failure
+                    + (e.statusCode() == 401 || e.statusCode() == 403
+                            ? "access is denied. Grant " + permission + ", or check by hand"
+                            : "the server answered with " + code + ". Try again, or check by hand"));
             return Optional.empty();
         }
     }

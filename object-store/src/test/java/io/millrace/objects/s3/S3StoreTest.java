@@ -340,6 +340,23 @@ class S3StoreTest extends ObjectStoreContract {
         assertThat(store.deletedObjects()).isEqualTo(DeletedObjects.NOT_KEPT);
     }
 
+    @ParameterizedTest
+    @CsvSource({"400, ExpiredToken", "400, RequestTimeout", "404, NoSuchBucket"})
+    void doesNotTakeAFailedRequestForAnAbsentSetting(int status, String code) {
+        server.script.addAll(Collections.nCopies(20, error(status, code)));
+
+        assertThat(store.warnings()).first().asString().contains("Cannot check the versioning", code);
+        assertThat(store.deletedObjects().keptBy()).first().asString().contains("Cannot check the versioning", code);
+    }
+
+    @Test
+    void aBucketWithoutLifecycleRulesNeedsNoWarning() {
+        server.script.add(response(200, "<VersioningConfiguration/>"));
+        server.script.add(error(404, "NoSuchLifecycleConfiguration"));
+
+        assertThat(store.warnings()).isEmpty();
+    }
+
     @Test
     void warnsOfSettingsThatItMayNotRead() {
         server.script.addAll(Collections.nCopies(2, error(403, "AccessDenied")));
