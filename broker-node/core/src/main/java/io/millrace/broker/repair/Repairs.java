@@ -4,7 +4,6 @@ import io.millrace.error.FaultException;
 import io.millrace.replication.extent.DamagedExtent;
 import io.millrace.replication.extent.StoredExtents;
 import io.millrace.replication.shard.Shard;
-import io.millrace.time.Backoff;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -42,8 +41,8 @@ public final class Repairs implements AutoCloseable {
     /** Pause before an extent that could not be fetched is requested again. */
     private static final long AGAIN_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** The pauses between the local reads of a damaged extent. */
-    private static final Backoff RECHECKS = new Backoff(AGAIN_NANOS, TimeUnit.MINUTES.toNanos(5));
+    /** Maximum pause between two local reads of a damaged extent. Until then, the pauses double. */
+    private static final long MAX_RECHECK_NANOS = TimeUnit.MINUTES.toNanos(5);
 
     /** Time after which reads no longer wait for a replica that does not answer: it may be lost for good. */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(60);
@@ -68,11 +67,10 @@ public final class Repairs implements AutoCloseable {
     }
 
     /**
-     * @param rechecks the number of local reads so far
      * @param recheckNanos the time from which the local bytes are read again
      * @param isCertain every other replica has answered, and none has the extent
      */
-    private record Failure(long firstNanos, long lastNanos, int rechecks, long recheckNanos, boolean isCertain) {}
+    private record Failure(long firstNanos, long lastNanos, long recheckNanos, boolean isCertain) {}
 
     /** @param shards that are open now */
     public Repairs(Supplier<List<Shard>> shards, OtherReplicas others, LongSupplier nanos, ThreadFactory threads) {
@@ -213,8 +211,7 @@ public final class Repairs implements AutoCloseable {
     private void notFetched(Shard shard, DamagedExtent extent, boolean isCertain) {
         Key key = Key.of(shard, extent);
         long now = nanos.getAsLong();
-        Failure before = failures.getOrDefault(key, new Failure(now, now, 0, now, isCertain));
-        int rechecks = before.rechecks();
+        Failure before = failures.getOrDefault(key, new Failure(now, now, now, isCertain));
         long recheckNanos = before.recheckNanos();
         if (now - recheckNanos >= 0) {
             if (shard.stored().recheck(extent)) {
@@ -227,10 +224,10 @@ public final class Repairs implements AutoCloseable {
                 failures.remove(key);
                 return;
             }
-            recheckNanos = now + RECHECKS.nanos(++rechecks);
+            recheckNanos = now + Math.min(MAX_RECHECK_NANOS, now - before.firstNanos());
         }
         if (failures.size() < FAILURES || failures.containsKey(key)) {
-            failures.put(key, new Failure(before.firstNanos(), now, rechecks, recheckNanos, isCertain));
+            failures.put(key, new Failure(before.firstNanos(), now, recheckNanos, isCertain));
         }
         shard.stored().known().notRepaired(extent, isCertain);
     }
