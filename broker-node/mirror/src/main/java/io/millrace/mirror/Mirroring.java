@@ -1,7 +1,6 @@
 package io.millrace.mirror;
 
 import io.millrace.broker.leader.Retry;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.link.LinkEntry;
 import io.millrace.broker.metadata.mirror.MirrorChanges;
@@ -61,7 +60,6 @@ public record Mirroring(LinkServices services, SourceProbe probe) {
 
     /** Creates a link, unless the request is a dry run. Returns the topics that it will mirror. */
     public LinkDescription create(Namespace namespace, CreateLinkRequest request) {
-        services.topics().partitions().requireFormats(Formats.THIRD, "Mirroring");
         LinkEntry wanted = new LinkEntry(
                 request.getName(),
                 request.getSource(),

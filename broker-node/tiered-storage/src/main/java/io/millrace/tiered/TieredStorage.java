@@ -85,7 +85,7 @@ public final class TieredStorage {
     private BackupStatus run(Caller caller, Action action) {
         BackupStatus.Builder status = change(caller, action.name().toLowerCase(Locale.ROOT))
                 .get(() -> {
-                    parts().registration().register(); // the cluster may just have been finalized
+                    parts().registration().register(); // the periodic registration may not have run yet
                     return BackupMessages.status(parts().commands().run(action))
                             .setOffload(offloads.statusWithTopics());
                 });

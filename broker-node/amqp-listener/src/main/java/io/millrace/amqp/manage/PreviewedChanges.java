@@ -34,7 +34,6 @@ final class PreviewedChanges implements TopologyChanges {
             ExchangeEntry entry = exchanges.checkDeclare(method, known);
             if (known == null) {
                 Rights.check(caller, Rights.ofCreation(method));
-                exchanges.checkFormats(entry);
                 newExchanges.put(caller.qualify(entry.name()), entry);
             }
             return known == null;

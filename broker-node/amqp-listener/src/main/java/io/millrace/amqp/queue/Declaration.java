@@ -4,7 +4,6 @@ import com.google.common.base.Splitter;
 import com.google.common.base.Strings;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ReplyCode;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueLimits;
 import io.millrace.broker.metadata.image.QueuePolicy;
@@ -24,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * Immutable.
  *
  * @param arguments the known ones, as {@code type:value}
- * @param isExact the queue was created with formats 3 or later. Older queues scale their priorities to 32 levels, and
- *     have no time to live below 100 ms, because their leader may be of an earlier release
+ * @param isExact false for a queue that was stored without {@code queue.exact}. It scales its priorities to 32 levels,
+ *     and has no time to live below 100 ms
  */
 public record Declaration(
         boolean durable, boolean exclusive, boolean autoDelete, SortedMap<String, String> arguments, boolean isExact) {
@@ -42,8 +41,6 @@ public record Declaration(
     private static final String DELIVERY_LIMIT = "x-delivery-limit";
     private static final String TYPE = "x-queue-type";
     private static final String OVERFLOW = "x-overflow";
-    private static final String REJECT = "reject-publish";
-    private static final String REJECT_TO_DEAD_LETTERS = "reject-publish-dlx";
     private static final String EXPIRES = "x-expires";
     private static final String STRATEGY = "x-dead-letter-strategy";
     private static final String SINGLE_ACTIVE = QueueConfig.SINGLE_ACTIVE;
@@ -103,30 +100,13 @@ public record Declaration(
      * Returns the declaration of a new queue. These checks do not apply to a queue that exists, since an earlier release
      * may have created it.
      *
-     * @throws AmqpException if an argument is invalid, or needs newer formats
+     * @throws AmqpException if an argument is invalid
      */
-    public Declaration forNewQueue(int formats) {
+    public Declaration forNewQueue() {
         if (value(MAX_PRIORITY) > QueuePolicy.HIGHEST_PRIORITY) {
             throw invalid(MAX_PRIORITY, "must be at most " + QueuePolicy.HIGHEST_PRIORITY);
         }
-        if (formats >= Formats.THIRD) {
-            return new Declaration(durable, exclusive, autoDelete, arguments, true);
-        }
-        QueuePolicy policy = policy();
-        if (policy.hasSingleActiveConsumer()) {
-            throw notFinalized(SINGLE_ACTIVE);
-        }
-        if (policy.deadLettersSurplus()) {
-            throw notFinalized(OVERFLOW + " = " + REJECT_TO_DEAD_LETTERS);
-        }
-        if (policy.refusesSurplus() && policy.maxBytes() >= 0) {
-            throw notFinalized(OVERFLOW + " = " + REJECT + " with " + MAX_BYTES);
-        }
-        return this;
-    }
-
-    private static AmqpException notFinalized(String feature) {
-        return AmqpException.notFinalized(feature);
+        return new Declaration(durable, exclusive, autoDelete, arguments, true);
     }
 
     private static boolean flag(String name, @Nullable Object value) {

@@ -2,15 +2,11 @@ package io.millrace.amqp.reply;
 
 import com.google.protobuf.UnsafeByteOperations;
 import io.millrace.amqp.queue.Message;
-import io.millrace.amqp.wire.AmqpException;
-import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.name.Namespace;
-import io.millrace.error.FaultException;
 import io.millrace.internal.v1.DeliverRepliesRequest;
 import io.millrace.internal.v1.DeliverRepliesResponse;
 import io.millrace.internal.v1.DirectReply;
@@ -57,21 +53,6 @@ public final class ReplyRoutes {
                         "millrace.amqp.replies.dropped",
                         "Direct replies that were dropped because their consumer was gone, unreachable or too slow",
                         dropped::sum);
-    }
-
-    /**
-     * Checks that every broker can route replies.
-     *
-     * @throws AmqpException NOT_FOUND, after which clients such as Spring's use a reply queue
-     */
-    public void checkAvailable() {
-        try {
-            if (context.forwarding() != null) {
-                Formats.require(Formats.THIRD, image.get(), "Direct reply-to");
-            }
-        } catch (FaultException e) {
-            throw new AmqpException(ReplyCode.NOT_FOUND, e.fault().message());
-        }
     }
 
     public ReplyAddress register(Namespace namespace, Receiver receiver) {

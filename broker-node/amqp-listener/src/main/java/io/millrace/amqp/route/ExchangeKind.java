@@ -3,7 +3,6 @@ package io.millrace.amqp.route;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.broker.metadata.exchange.ExchangeEntry;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.fields.Fields;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -51,10 +50,5 @@ public record ExchangeKind(ExchangeMatcher.Type type, boolean isDelaying, Map<St
         if (problem != null) {
             throw AmqpException.preconditionFailed(problem);
         }
-    }
-
-    /** Whether brokers that know only {@link Formats#SECOND} cannot route by it. */
-    public boolean needsThirdFormats() {
-        return isDelaying || type == ExchangeMatcher.Type.CONSISTENT_HASH;
     }
 }

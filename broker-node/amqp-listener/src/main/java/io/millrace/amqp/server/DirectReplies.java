@@ -62,7 +62,6 @@ final class DirectReplies {
         if (hasTag(tag) || isQueueConsumer.test(tag)) {
             throw new AmqpException(ReplyCode.NOT_ALLOWED, "attempt to reuse consumer tag '" + tag + "'");
         }
-        routes.checkAvailable();
         if (!method.noAck()) {
             throw AmqpException.preconditionFailed("direct replies cannot be acknowledged; consume with no_ack");
         }
@@ -78,7 +77,6 @@ final class DirectReplies {
         String name = method.queue();
         Runnable declared = () -> answer(method.noWait(), ServerMethod.declareOk(name, 0, 1));
         if (name.equals(ReplyAddress.PSEUDO_QUEUE)) {
-            routes.checkAvailable();
             declared.run();
             return true;
         }

@@ -24,7 +24,6 @@ import io.millrace.broker.metadata.exchange.BindingEntry;
 import io.millrace.broker.metadata.exchange.ExchangeEntry;
 import io.millrace.broker.metadata.exchange.ExchangeSet;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.policy.PolicySet;
 import io.millrace.broker.metadata.policy.PolicyTarget;
 import io.millrace.broker.name.Namespace;
@@ -223,7 +222,6 @@ public final class AmqpExchanges {
         }
         beforeCreation.run();
         return change(name, () -> {
-            checkFormats(entry);
             shares().checkExchange(RoutingMemory.of(entry));
             core.partitions().image().policies(namespace).checkName(PolicyTarget.EXCHANGE, name);
             try {
@@ -263,13 +261,6 @@ public final class AmqpExchanges {
             throw AmqpException.preconditionFailed("invalid type for arg '" + ALTERNATE + "' in " + named(name));
         }
         return entry;
-    }
-
-    /** Fails if the type of a new exchange requires a finalized upgrade. */
-    public void checkFormats(ExchangeEntry entry) {
-        if (ExchangeKind.of(entry).needsThirdFormats()) {
-            Formats.require(Formats.THIRD, core.partitions().image(), "The exchange type " + entry.type());
-        }
     }
 
     private void checkEquivalent(ExchangeEntry known, ExchangeEntry wanted) {

@@ -16,7 +16,6 @@ import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicChanges;
@@ -173,11 +172,9 @@ public final class AmqpQueues {
         return "".equals(declaration.config().argument(PolicyKey.DEAD_LETTER_EXCHANGE.argument()));
     }
 
-    /** Earlier releases stored no declarer, and formats 1 cannot add one. */
+    /** Earlier releases stored queues without a declarer. */
     private boolean lacksDeclarer(AmqpQueue queue) {
-        return queue.isDeclared()
-                && queue.topic().queueConfig().declarer().isEmpty()
-                && core.partitions().image().formats() >= Formats.SECOND;
+        return queue.isDeclared() && queue.topic().queueConfig().declarer().isEmpty();
     }
 
     /** Makes a user who has the rights to create a queue the author of its dead-letter route. Blocks. */
@@ -208,7 +205,7 @@ public final class AmqpQueues {
         } catch (FaultException e) {
             throw AmqpException.preconditionFailed(e.fault().message());
         }
-        return typed.forNewQueue(image.formats());
+        return typed.forNewQueue();
     }
 
     /** Checks another declaration of a queue. One without a type matches a classic queue, and one of the default type. */
@@ -387,12 +384,9 @@ public final class AmqpQueues {
     /**
      * Notes a new consumer at this broker.
      *
-     * @throws AmqpException if it conflicts with another consumer here, or the cluster does not support its options yet
+     * @throws AmqpException if it conflicts with another consumer here
      */
     public void addConsumer(AmqpQueue queue, WorkerOptions options) {
-        if (options.priority() != 0 && core.partitions().image().formats() < Formats.THIRD) {
-            throw AmqpException.notFinalized("consumer priority (x-priority)");
-        }
         consumers.add(queue, options.isExclusive());
         autoDeletes.joined(queue);
     }

@@ -2,7 +2,6 @@ package io.millrace.amqp.topology;
 
 import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.amqp.queue.QueueOperations;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.SelectedTopics;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicChanges;
@@ -91,9 +90,9 @@ final class AutoDeletes {
         return topic != null && topic.foreignConfig().containsKey(CONSUMED);
     }
 
-    /** An exclusive queue needs no mark, since it ends with its connection. Formats 1 cannot store one. */
+    /** An exclusive queue needs no mark, since it ends with its connection. */
     private boolean lacksMark(AmqpQueue queue) {
-        return !queue.declared().exclusive() && metadata.image().formats() >= Formats.SECOND && !isMarked(queue);
+        return !queue.declared().exclusive() && !isMarked(queue);
     }
 
     private boolean hasConsumersHere(AmqpQueue queue) {

@@ -48,20 +48,11 @@ public final class AmqpException extends RuntimeException {
 
     /** Returns the error for a feature of RabbitMQ that Millrace lacks. The client's other channels stay open. */
     public static AmqpException unsupported(String feature, String workaround) {
-        return unsupported(ErrorCode.INVALID_CONFIG, feature, workaround);
-    }
-
-    private static AmqpException unsupported(ErrorCode errorCode, String feature, String workaround) {
         return new AmqpException(
-                ReplyCode.NOT_IMPLEMENTED, errorCode, feature + " is not supported; " + workaround, false);
-    }
-
-    /** Returns the error for a feature that needs a finalized upgrade. The client's other channels stay open. */
-    public static AmqpException notFinalized(String feature) {
-        return unsupported(
-                ErrorCode.UNSUPPORTED_VERSION,
-                feature + " during an upgrade",
-                "after upgrading all brokers, run: millrace cluster finalize");
+                ReplyCode.NOT_IMPLEMENTED,
+                ErrorCode.INVALID_CONFIG,
+                feature + " is not supported; " + workaround,
+                false);
     }
 
     /** Returns the code of this error for gRPC and HTTP clients. */

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.amqp.queue.Declaration;
 import io.millrace.broker.admission.Admission;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.KeyRange;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.QueueEntry;
@@ -29,7 +28,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** A queue with random settings on a shard of its own, together with its log and its reference. */
@@ -55,11 +53,11 @@ record ModelQueue(
         KEYED
     }
 
-    static ModelQueue random(Simulation simulation, int shard, Usage usage, IntSupplier formats) {
+    static ModelQueue random(Simulation simulation, int shard, Usage usage, boolean isExact) {
         Map<String, @Nullable Object> arguments = new TreeMap<>();
         List<Integer> priorities = List.of(0);
         if (usage != Usage.KEYED && simulation.chance(35)) {
-            priorities = List.of(0, 1, formats.getAsInt() >= Formats.THIRD ? 255 : 9);
+            priorities = List.of(0, 1, isExact ? 255 : 9);
             arguments.put("x-max-priority", priorities.get(2));
         } else if (simulation.chance(35)) {
             arguments.put("x-queue-type", "quorum");
@@ -72,18 +70,18 @@ record ModelQueue(
         if (usage == Usage.SINGLE_ACTIVE) {
             arguments.put("x-single-active-consumer", true);
         }
-        Declaration declaration = Declaration.of(true, false, false, arguments).forNewQueue(formats.getAsInt());
+        Declaration declared = Declaration.of(true, false, false, arguments);
+        Declaration declaration = isExact ? declared.forNewQueue() : declared;
         QueueEntry.Settings settings = usage == Usage.KEYED
                 ? new QueueEntry.Settings(
                         15_000, 0, true, QueueEntry.Backoff.FIXED, 0, 0, false, 1_000, QueueLimits.NONE, "")
                 : declaration.settings();
         String name = "queue" + shard;
-        simulation.log(name, "is", usage, usage == Usage.KEYED ? "" : arguments, "with formats", formats.getAsInt());
+        simulation.log(name, "is", usage, usage == Usage.KEYED ? "" : arguments, isExact ? "exact" : "old");
         QueueEntry entry = new QueueEntry(new UUID(2, shard), name, QueueEntry.State.LIVE, true, settings);
         Topic topic = topic(shard, entry, usage == Usage.KEYED ? Map.of() : declaration.stored());
         ModelRules rules = new ModelRules(simulation, new AmqpQueue(topic, entry));
-        ReferenceQueue reference =
-                new ReferenceQueue(simulation, name, rules, () -> formats.getAsInt() >= Formats.THIRD);
+        ReferenceQueue reference = new ReferenceQueue(simulation, name, rules);
         return new ModelQueue(
                 shard,
                 usage,

@@ -24,7 +24,6 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /** A queue as a plain list of messages. It follows the log, and checks that each change has a valid cause. */
@@ -35,7 +34,6 @@ final class ReferenceQueue {
     private final Simulation simulation;
     private final String name;
     private final ModelRules rules;
-    private final BooleanSupplier keepsLeasedInPurge;
     private final List<ModelMessage> messages = new ArrayList<>();
     private final List<QueueChange> refused = new ArrayList<>();
     private long horizon;
@@ -51,11 +49,10 @@ final class ReferenceQueue {
     /** A leader that has lost its memory must assume that all messages below this offset are leased. */
     private long uncertainBelow;
 
-    ReferenceQueue(Simulation simulation, String name, ModelRules rules, BooleanSupplier keepsLeasedInPurge) {
+    ReferenceQueue(Simulation simulation, String name, ModelRules rules) {
         this.simulation = simulation;
         this.name = name;
         this.rules = rules;
-        this.keepsLeasedInPurge = keepsLeasedInPurge;
     }
 
     List<ModelMessage> messages() {
@@ -373,8 +370,9 @@ final class ReferenceQueue {
 
     private void purge(ModelMessage message) {
         if (message.state == State.LEASED) {
-            message.mayBePurged |= !keepsLeasedInPurge.getAsBoolean();
-        } else if (message.attempt == 0 && message.offset < horizon) {
+            return;
+        }
+        if (message.attempt == 0 && message.offset < horizon) {
             message.mayBePurged = true;
         } else {
             remove(message, State.PURGED, isPurging);

@@ -5,7 +5,6 @@ import static io.millrace.testing.Simulation.SECONDS;
 
 import io.millrace.amqp.model.ModelQueue.Usage;
 import io.millrace.broker.access.Caller;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.routing.SimulatedReplica;
 import io.millrace.broker.metadata.routing.SimulatedShard.WriteFaults;
 import io.millrace.broker.queue.QueueDispatch;
@@ -77,19 +76,17 @@ final class Scenario {
         this.largePercent = simulation.chance(10) ? 50 : 0;
         this.settlePercent = simulation.oneOf(List.of(35, 60, 85));
         this.rulePercent = simulation.chance(45) ? 25 : 0;
-        int formats = simulation.chance(65) ? Formats.FOURTH : simulation.oneOf(List.of(Formats.SECOND, Formats.THIRD));
+        // Queues that an old release has declared keep their scaled priorities.
+        boolean isExact = simulation.chance(65) || simulation.oneOf(List.of(false, true));
         List<Usage> usages = new ArrayList<>();
-        usages.add(simulation.oneOf(List.of(
-                Usage.COMPETING,
-                Usage.COMPETING,
-                Usage.LONE,
-                formats >= Formats.THIRD ? Usage.SINGLE_ACTIVE : Usage.LONE)));
+        usages.add(simulation.oneOf(
+                List.of(Usage.COMPETING, Usage.COMPETING, Usage.LONE, isExact ? Usage.SINGLE_ACTIVE : Usage.LONE)));
         if (largePercent > 0 || simulation.chance(35)) {
             usages.add(simulation.oneOf(List.of(Usage.COMPETING, Usage.KEYED)));
         }
         simulation.log("the faults are", hazards);
         this.cluster = new SimulatedCluster(
-                simulation, usages, formats, largePercent > 0 || simulation.chance(20) ? SCARCE_BYTES : 8 << 20);
+                simulation, usages, isExact, largePercent > 0 || simulation.chance(20) ? SCARCE_BYTES : 8 << 20);
     }
 
     /** Runs a seed. A failure has the trace of the run in its message. */
@@ -150,7 +147,7 @@ final class Scenario {
             rest();
             probe(simulation.oneOf(cluster.queues()));
         }
-        if (cluster.image().formats() >= Formats.FOURTH && simulation.chance(rulePercent)) {
+        if (simulation.chance(rulePercent)) {
             delete(cluster.queues().get(0));
         } else {
             empty();
@@ -212,7 +209,7 @@ final class Scenario {
         } else if (simulation.chance(25)) {
             queue.rules().alterTtl();
             cluster.metadataChanged();
-        } else if (cluster.image().formats() >= Formats.FOURTH) {
+        } else {
             queue.rules().changePolicy();
             cluster.metadataChanged();
         }
@@ -245,11 +242,7 @@ final class Scenario {
                     withOneOf(clients, ModelClient::ackAlways);
                 }
             }
-            default -> {
-                if (cluster.image().formats() < Formats.FOURTH) {
-                    cluster.finalizeUpgrade();
-                }
-            }
+            default -> {}
         }
     }
 
@@ -310,8 +303,7 @@ final class Scenario {
         if (queue.usage() == Usage.KEYED) {
             clients.add(new NativeWorker(simulation, ++workers, simulation.oneOf(cluster.brokers()), queue));
         } else {
-            int priority =
-                    cluster.image().formats() >= Formats.THIRD && simulation.chance(30) ? simulation.below(5) - 2 : 0;
+            int priority = simulation.chance(30) ? simulation.below(5) - 2 : 0;
             idleChannel()
                     .consume(queue, simulation.chance(92), simulation.oneOf(List.of(0, 0, 1, 1, 1, 2, 3, 5)), priority);
         }

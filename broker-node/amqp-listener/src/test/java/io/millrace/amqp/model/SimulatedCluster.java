@@ -31,13 +31,11 @@ final class SimulatedCluster {
     private final List<ModelQueue> queues = new ArrayList<>();
     private final List<SimulatedBroker> brokers = new ArrayList<>();
     private final List<SimulatedStream> streams = new ArrayList<>();
-    private int formats;
     private ClusterImage image;
 
     /** @param laneBytes the size of each lane of a broker's memory */
-    SimulatedCluster(Simulation simulation, List<ModelQueue.Usage> usages, int firstFormats, long laneBytes) {
+    SimulatedCluster(Simulation simulation, List<ModelQueue.Usage> usages, boolean isExact, long laneBytes) {
         this.simulation = simulation;
-        this.formats = firstFormats;
         this.laneBytes = laneBytes;
         // Without memory for reading ahead, even the short queues of the model are read in parts.
         this.feedMemory = simulation.chance(30)
@@ -46,7 +44,7 @@ final class SimulatedCluster {
         simulation.log("the feeds have", feedMemory);
         this.brokerIds = simulation.chance(70) ? List.of(1, 2) : List.of(1, 2, 3);
         for (ModelQueue.Usage usage : usages) {
-            queues.add(ModelQueue.random(simulation, queues.size() + 1, usage, () -> formats));
+            queues.add(ModelQueue.random(simulation, queues.size() + 1, usage, isExact));
         }
         this.image = newImage();
     }
@@ -70,13 +68,13 @@ final class SimulatedCluster {
                 queues.stream().map(queue -> queue.declared().topic()).toList());
         return new ClusterImage(
                 null,
-                formats,
+                Formats.NEWEST,
                 new TreeMap<>(),
                 shards,
                 topics,
                 List.of(),
                 0,
-                formats,
+                Formats.NEWEST,
                 AccessImage.EMPTY,
                 NamespaceSet.ONLY_DEFAULT,
                 Layout.INITIAL,
@@ -115,12 +113,6 @@ final class SimulatedCluster {
     List<SimulatedStream> openStreams() {
         streams.removeIf(stream -> !stream.isOpen());
         return List.copyOf(streams);
-    }
-
-    void finalizeUpgrade() {
-        simulation.log("the upgrade is finalized");
-        formats = Formats.FOURTH;
-        metadataChanged();
     }
 
     void metadataChanged() {

@@ -1,9 +1,7 @@
 package io.millrace.amqp.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.name.Namespace;
 import java.util.HashMap;
 import java.util.List;
@@ -15,15 +13,15 @@ final class DeclarationTest {
         return Declaration.of(true, false, false, new HashMap<>(arguments));
     }
 
-    private static Declaration created(int formats, Map<String, Object> arguments) {
-        return Declaration.ofStored(declared(arguments).forNewQueue(formats).stored());
+    private static Declaration created(Map<String, Object> arguments) {
+        return Declaration.ofStored(declared(arguments).forNewQueue().stored());
     }
 
     @Test
-    void prioritiesAndTimesToLiveAreExactFromFormats3On() {
+    void prioritiesAndTimesToLiveAreExactUnlessTheQueueIsOld() {
         Map<String, Object> arguments = Map.of("x-max-priority", 255, "x-message-ttl", 7);
-        Declaration old = created(Formats.SECOND, arguments);
-        Declaration exact = created(Formats.THIRD, arguments);
+        Declaration old = Declaration.ofStored(declared(arguments).stored());
+        Declaration exact = created(arguments);
 
         assertThat(List.of(old.policy().priority(100), exact.policy().priority(100)))
                 .containsExactly(12, 100);
@@ -42,11 +40,10 @@ final class DeclarationTest {
                 "amqp.exclusive", "false",
                 "amqp.auto-delete", "false",
                 "amqp.argument.x-single-active-consumer", "bool:true");
-        Declaration exact = declared(Map.of("x-single-active-consumer", true)).forNewQueue(Formats.THIRD);
+        Declaration exact = declared(Map.of("x-single-active-consumer", true)).forNewQueue();
 
         assertThat(exact.stored()).isEqualTo(stored);
         assertThat(Declaration.ofStored(stored)).isEqualTo(exact);
-        assertThat(created(Formats.SECOND, Map.of()).stored()).doesNotContainKey("queue.exact");
     }
 
     @Test
@@ -58,13 +55,12 @@ final class DeclarationTest {
     }
 
     @Test
-    void newArgumentsWaitForTheEndOfAnUpgrade() {
+    void argumentsAreStoredWithTheirTypes() {
         for (Map<String, Object> arguments : List.<Map<String, Object>>of(
                 Map.of("x-single-active-consumer", true),
                 Map.of("x-overflow", "reject-publish-dlx"),
                 Map.of("x-overflow", "reject-publish", "x-max-length-bytes", 10L))) {
-            assertThatThrownBy(() -> created(Formats.SECOND, arguments)).hasMessageContaining("cluster finalize");
-            assertThat(created(Formats.THIRD, arguments).typedArguments()).isEqualTo(arguments);
+            assertThat(created(arguments).typedArguments()).isEqualTo(arguments);
         }
     }
 }

@@ -7,7 +7,6 @@ import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.load.LoadSurvey;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.layout.Balance;
 import io.millrace.broker.metadata.layout.Layout;
@@ -35,7 +34,6 @@ public record BalanceAdmin(MetadataShard metadata, Partitions partitions, LoadSu
 
     public LoadSurvey.Reports reports(Caller caller) {
         caller.require(Operation.DESCRIBE, Resource.CLUSTER);
-        Formats.require(Formats.THIRD, metadata.image(), "Balancing");
         return survey.reports(metadata.image());
     }
 
@@ -60,7 +58,6 @@ public record BalanceAdmin(MetadataShard metadata, Partitions partitions, LoadSu
     }
 
     private int set(List<Topic> topics, Balance balance) {
-        Formats.require(Formats.THIRD, metadata.image(), "Balancing");
         Lists.partition(topics.stream().map(Topic::id).toList(), TOPICS_PER_ENTRY)
                 .forEach(some -> metadata.scale().setBalance(some, balance));
         return (int) topics.stream().filter(topic -> topic.balance() != balance).count();
@@ -85,7 +82,6 @@ public record BalanceAdmin(MetadataShard metadata, Partitions partitions, LoadSu
     public MoveTopicResponse move(Caller caller, String name, List<Integer> numbers, int target, long previous) {
         Change change = caller.change(Operation.ALTER, Resource.CLUSTER);
         ClusterImage image = metadata.image();
-        Formats.require(Formats.THIRD, image, "Moving partitions");
         Topic topic = partitions.topic(caller, name);
         MoveTopicResponse waiting =
                 MoveTopicResponse.newBuilder().setReassignment(previous).build();

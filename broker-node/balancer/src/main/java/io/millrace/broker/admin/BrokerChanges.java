@@ -6,7 +6,6 @@ import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.load.LoadSurvey;
 import io.millrace.broker.metadata.image.BrokerEntry;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.replica.PlacementUpdate;
 import io.millrace.broker.ops.BrokerStatus;
@@ -51,7 +50,7 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health, LoadSu
 
     private List<Move> add(int broker) {
         PlacementUpdate added = update(rules -> rules.activate(broker));
-        if (added.result().formats() >= Formats.THIRD && isDown(broker)) {
+        if (isDown(broker)) {
             return List.of(); // the balancer gives it its share when it runs
         }
         addShards.run();
@@ -139,7 +138,6 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health, LoadSu
 
     private void revokeCertificates(int broker, long sinceMillis) {
         new BrokerRules(metadata.image()).member(broker);
-        Formats.require(Formats.SECOND, metadata.image(), "Revoking certificates");
         BrokerStatus status = health.look().brokers().get(broker);
         if (status != null && status.certificateBeginMillis() < sinceMillis) {
             throw Faults.invalid(

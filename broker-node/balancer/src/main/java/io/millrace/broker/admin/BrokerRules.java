@@ -2,7 +2,6 @@ package io.millrace.broker.admin;
 
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.replica.PlacementUpdate;
 import io.millrace.broker.metadata.scale.ShardChanges;
@@ -25,9 +24,7 @@ record BrokerRules(ClusterImage image) {
             "This broker is standalone. To grow it into a cluster, restart it and start two new brokers, all with the same cluster.seeds.";
 
     PlacementUpdate activate(int broker) {
-        if (known(broker).state() == BrokerEntry.State.REMOVED) {
-            Formats.require(Formats.THIRD, image, "Adding a removed broker again");
-        } else {
+        if (known(broker).state() != BrokerEntry.State.REMOVED) {
             member(broker);
         }
         return PlacementUpdate.of(image).withState(broker, BrokerEntry.State.ACTIVE);
@@ -46,7 +43,6 @@ record BrokerRules(ClusterImage image) {
         if (replication != 3 && replication != 5) {
             throw Faults.invalid("cluster", "The replication must be 3 or 5, not " + replication + ".");
         }
-        Formats.require(Formats.THIRD, image, "Changing the replication");
         if (image.isStandalone()) {
             throw Faults.invalid("cluster", STANDALONE);
         }

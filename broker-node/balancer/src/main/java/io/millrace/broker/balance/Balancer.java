@@ -100,12 +100,7 @@ public final class Balancer {
         if (shards.isWorking()) {
             return running.and(shards);
         }
-        boolean awaitsUpgrade = !seen.canVerify() && sharesRacks(image);
-        Decision racks = awaitsUpgrade
-                ? Decision.waiting(
-                        "Replicas will move to other racks when all brokers run a release that verifies their copies.",
-                        false)
-                : separateRacks(image, seen, isStable);
+        Decision racks = separateRacks(image, seen, isStable);
         if (!racks.actions().isEmpty()) {
             return running.and(shards).and(racks);
         }
@@ -113,18 +108,11 @@ public final class Balancer {
                 running.and(shards).and(racks).and(new Pairing(image, seen, candidates, recent, imbalances).plan());
         if (all.isWorking()
                 || !isStable
-                || awaitsUpgrade
                 || obstacle.isPresent()
                 || !seen.obstacles().isEmpty()) {
             return all;
         }
         return all.and(evenReplicas(image, seen));
-    }
-
-    /** Whether any move could divide a shard more evenly among the racks. Evening out replicas would make such moves too. */
-    private static boolean sharesRacks(ClusterImage image) {
-        return !Spread.acrossRacks(image, Capacity.unlimited(image.brokers().keySet()), shard -> true)
-                .isEmpty();
     }
 
     /** Unlike other replica moves, these do not wait for a broker that is down or draining, unless it has the shard. */

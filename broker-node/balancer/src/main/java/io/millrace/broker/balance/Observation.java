@@ -11,14 +11,12 @@ import java.util.Map;
  * @param obstacles why a shard cannot take part in a reassignment now, as a sentence
  * @param roomBytes for each broker that responds, how much its disk can take before it reaches the balancer's limit
  * @param copiedBytes by reassignment
- * @param canVerify whether all brokers are known to run a release that verifies the copies of a move
  */
 public record Observation(
         Map<Integer, Load> loads,
         Map<Integer, String> obstacles,
         Map<Integer, Long> roomBytes,
-        Map<Long, Long> copiedBytes,
-        boolean canVerify) {
+        Map<Long, Long> copiedBytes) {
     public Observation {
         loads = Map.copyOf(loads);
         obstacles = Map.copyOf(obstacles);

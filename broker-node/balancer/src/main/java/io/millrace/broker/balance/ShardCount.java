@@ -2,7 +2,6 @@ package io.millrace.broker.balance;
 
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.scale.ShardChanges;
 import io.millrace.broker.placement.Spread;
@@ -32,9 +31,7 @@ public record ShardCount(int initialShards, int initialBrokers) {
 
     /** Returns the actions that provide the missing shards; none while the number of shards must not change. */
     public List<Action> additions(ClusterImage image, Set<Integer> responding) {
-        if (image.formats() < Formats.THIRD
-                || !image.layout().isBalancing()
-                || obstacle(image, responding).isPresent()) {
+        if (!image.layout().isBalancing() || obstacle(image, responding).isPresent()) {
             return List.of();
         }
         int missing = Math.max(0, missing(image));

@@ -8,7 +8,6 @@ import io.millrace.broker.balance.Timing;
 import io.millrace.broker.controller.Controller;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.replica.MetadataTerm;
 import io.millrace.broker.ops.ClusterHealth;
@@ -85,7 +84,7 @@ public final class BalanceLoop implements Controller {
         ClusterImage image = term.image();
         Pass before = last;
         long nowMillis = TimeUnit.NANOSECONDS.toMillis(survey.router().clock().getAsLong());
-        if (image.formats() >= Formats.THIRD && (before == null || isDue(before, nowMillis))) {
+        if (before == null || isDue(before, nowMillis)) {
             pass(image, nowMillis);
         }
     }
@@ -129,8 +128,7 @@ public final class BalanceLoop implements Controller {
                 reports.loads(),
                 obstacles(image, reports, view),
                 Maps.transformValues(capacity.disks(), Capacity.Disk::roomBytes),
-                Maps.transformValues(reports.progress(), Progress::copiedBytes),
-                canVerify(image, view));
+                Maps.transformValues(reports.progress(), Progress::copiedBytes));
         ClusterImage current = term.image();
         if (!current.brokers().equals(image.brokers()) || !current.shards().equals(image.shards())) {
             return; // a decision could undo what an operator has just changed
@@ -138,15 +136,6 @@ public final class BalanceLoop implements Controller {
         Balancer.Decision decision = balancer.pass(image, seen, survey, nowMillis);
         last = new Pass(new Inputs(image), decision, nowMillis);
         new BalanceActions(term.metadata()).execute(image, decision.actions());
-    }
-
-    /** The release that introduced formats 4 is the first to verify replicas. */
-    private static boolean canVerify(ClusterImage image, ClusterHealth.View view) {
-        return image.formats() >= Formats.FOURTH
-                || image.brokers().values().stream()
-                        .filter(broker -> broker.state() != BrokerEntry.State.REMOVED)
-                        .map(broker -> view.brokers().get(broker.id()))
-                        .allMatch(status -> status != null && status.build().formats() >= Formats.FOURTH);
     }
 
     private static Map<Integer, String> obstacles(

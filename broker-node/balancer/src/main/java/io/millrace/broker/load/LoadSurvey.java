@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Queries the {@link LocalLoad} of the brokers. Needs formats 3. Thread safe; blocks. */
+/** Queries the {@link LocalLoad} of the brokers. Thread safe; blocks. */
 public record LoadSurvey(Router router) implements Candidate.Source {
     private static final Logger LOG = LoggerFactory.getLogger(LoadSurvey.class);
     private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);
@@ -104,7 +104,7 @@ public record LoadSurvey(Router router) implements Candidate.Source {
                 .toList());
     }
 
-    /** Queries the disks of these brokers. It also works before formats 3, where a broker may report nothing. */
+    /** Queries the disks of these brokers. */
     public Capacity capacity(Set<Integer> responding, List<Move> moves) {
         return reports(List.copyOf(responding)).capacity(responding, moves);
     }

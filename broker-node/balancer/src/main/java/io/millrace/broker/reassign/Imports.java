@@ -7,7 +7,6 @@ import io.millrace.broker.admission.Grant;
 import io.millrace.broker.admission.Lane;
 import io.millrace.broker.host.RatePace;
 import io.millrace.broker.leader.CallScope;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.routing.CallPolicy;
 import io.millrace.broker.metadata.routing.CallTarget;
 import io.millrace.broker.metadata.routing.Router;
@@ -87,7 +86,6 @@ public final class Imports {
     }
 
     private CompletableFuture<ImportResponse> accept(ImportRequest request, CallScope scope) {
-        Formats.require(Formats.THIRD, appends.partitions().image(), "Moving partitions");
         Shard target = appends.partitions().shard(request.getShard());
         appends.requireSpace(target.id(), resource(request), request.getSerializedSize());
         if (request.getUrgent()) {

@@ -43,7 +43,7 @@ final class BrokerRulesTest {
             image = changed(BrokerTransitions.register(
                     image, BrokerEntry.of(id, 1, "", "host", id, new Peer(id, 1, "host", 1, 2, 3))));
         }
-        return new BrokerRules(changed(image.raiseFormats(Formats.THIRD)));
+        return new BrokerRules(changed(image.raiseFormats(Formats.OLDEST)));
     }
 
     private static BrokerRules after(PlacementUpdate update) {

@@ -58,7 +58,6 @@ final class BalancedCluster {
     ClusterImage image;
     Balancer.Decision last = Balancer.Decision.NONE;
     long nowMillis;
-    boolean canVerify = true;
 
     /** By reassignments and by the balancer's replica moves, summed over all replicas. */
     long copiedBytes;
@@ -86,7 +85,7 @@ final class BalancedCluster {
                         List.of(id % 3 + 1, (id + 1) % 3 + 1, (id + 2) % 3 + 1)))
                 .toList();
         image = changed(BrokerTransitions.form(ClusterImage.EMPTY, new UUID(1, 1), shards));
-        apply(image.raiseFormats(Formats.THIRD));
+        apply(image.raiseFormats(Formats.OLDEST));
         growTo(3);
     }
 
@@ -206,8 +205,7 @@ final class BalancedCluster {
                 Maps.toMap(image.servingShards(), shard -> measured(load(shard))),
                 obstacles,
                 room,
-                Maps.toMap(image.layout().reassignments().keySet(), id -> isCopying ? nowMillis : 0),
-                canVerify);
+                Maps.toMap(image.layout().reassignments().keySet(), id -> isCopying ? nowMillis : 0));
         listNanos = 0;
         long start = cpuNanos();
         last = balancer.pass(image, seen, this::candidates, nowMillis);

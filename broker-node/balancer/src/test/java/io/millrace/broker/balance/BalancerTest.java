@@ -271,19 +271,6 @@ final class BalancerTest {
     }
 
     @Test
-    void movesNoReplicaToAnotherRackUntilAllBrokersVerifyCopies() {
-        cluster.canVerify = false;
-        cluster.setRacks("aabc");
-        cluster.runMinutes(30);
-        assertThat(cluster.actions).noneMatch(Action.Place.class::isInstance);
-        assertWaits("a release that verifies their copies");
-
-        cluster.canVerify = true;
-        cluster.runToRest();
-        assertThat(racksOfShards()).containsOnly(3);
-    }
-
-    @Test
     void saysWhyOneRackCanStopAShard() {
         cluster.setRacks("aab");
         cluster.runMinutes(30);

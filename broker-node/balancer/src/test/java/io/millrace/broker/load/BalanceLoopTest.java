@@ -33,7 +33,7 @@ class BalanceLoopTest {
     @ParameterizedTest
     @EnumSource
     void aDeposedLeaderRemovesNoShard(Successor successor, @TempDir Path directory) {
-        try (ElectedMetadata metadata = new ElectedMetadata(directory, 2, Formats.THIRD)) {
+        try (ElectedMetadata metadata = new ElectedMetadata(directory, 2, Formats.OLDEST)) {
             ScaleEntries scale = metadata.admin().scale();
             scale.addShard(2, List.of(2));
             scale.activateShard(2);

@@ -161,10 +161,7 @@ public final class Membership implements AutoCloseable {
                     new FullDisks(nanos),
                     new WallClocks(nanos));
             PayloadExchange exchange = new PayloadExchange(
-                    heard,
-                    () -> view.image().formats() >= Formats.THIRD,
-                    config.machine().payloadBytes(),
-                    nanos);
+                    heard, PayloadExchange.MAX_ATTACHED_BYTES, config.machine().payloadBytes(), nanos);
             streams = streams(config, directory, exchange, tls);
             exchange.attach(streams);
             Membership membership = new Membership(

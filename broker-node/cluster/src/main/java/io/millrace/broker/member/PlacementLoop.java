@@ -5,7 +5,6 @@ import io.millrace.broker.controller.Controller;
 import io.millrace.broker.load.LoadSurvey;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.replica.MetadataTerm;
 import io.millrace.broker.metadata.replica.PlacementUpdate;
 import io.millrace.broker.metadata.routing.Router;
@@ -160,9 +159,7 @@ final class PlacementLoop implements Controller {
         PlacementUpdate update = PlacementUpdate.of(current);
         Map<Integer, List<Integer>> drained = Spread.awayFromDraining(current, capacity);
         // A formerly standalone broker has no address until it has registered again.
-        if (!drained.isEmpty()
-                || current.formats() < Formats.THIRD
-                || current.brokers().values().stream().anyMatch(broker -> broker.peer() == null)) {
+        if (!drained.isEmpty() || current.brokers().values().stream().anyMatch(broker -> broker.peer() == null)) {
             return update.withReplicas(drained);
         }
         int stored = current.layout().replication();

@@ -62,9 +62,8 @@ final class PlanText {
         if (plan.recoversMetadata() && plan.after().backups().isFenced()) {
             lines.add("Backups and offloading stop until you run: millrace backup init");
         }
-        if (plan.before().formats() < Formats.NEWEST) {
-            lines.add(
-                    "The upgrade is not finalized, and the formats stay as they are. Run this release on all brokers from now on:");
+        if (plan.before().formats() < Formats.OLDEST) {
+            lines.add("The data is of an earlier release. Run this release on all brokers from now on:");
             lines.add("an earlier one may start on a directory that is fenced or partly recovered.");
         }
         return lines;

@@ -4,7 +4,6 @@ import com.google.common.hash.Hashing;
 import com.google.common.primitives.Longs;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.RecoveryChanges;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
@@ -45,7 +44,6 @@ final class RecoveryPlanner {
     static final long INDEX_GAP = 1L << 32;
 
     private static final int MAX_OFFSET_GAP = 1_000_000_000;
-    private static final int MAX_OFFSET_GAP_WITHOUT_RUNS = 1_000_000;
 
     private static final ShardAlignment NO_CHANGE = new ShardAlignment(Map.of(), Map.of(), Set.of(), null);
 
@@ -166,18 +164,10 @@ final class RecoveryPlanner {
     }
 
     private OffsetGap gap() {
-        boolean writesRuns = image.formats() >= Formats.FOURTH;
         if (input.getOffsetGap() < 0 || input.getOffsetGap() > MAX_OFFSET_GAP) {
             throw Survivors.refused("--offset-gap must be from 0 to " + MAX_OFFSET_GAP + ".");
         }
-        if (!writesRuns
-                && input.getOffsetGap() > MAX_OFFSET_GAP_WITHOUT_RUNS
-                && image.topics().all().stream()
-                        .anyMatch(topic -> !topic.queues().isEmpty())) {
-            throw Survivors.refused("The upgrade is not finalized, so queues need a bit for each skipped offset. Use an"
-                    + " --offset-gap of at most " + MAX_OFFSET_GAP_WITHOUT_RUNS + ".");
-        }
-        return new OffsetGap(input.getOffsetGap(), writesRuns);
+        return new OffsetGap(input.getOffsetGap());
     }
 
     private void checkMetadataIsCurrent(SurvivingReplica state) {

@@ -39,7 +39,7 @@ class PlacementLoopTest {
 
     @BeforeEach
     void open(@TempDir Path directory) {
-        metadata = new ElectedMetadata(directory, 2, Formats.THIRD);
+        metadata = new ElectedMetadata(directory, 2, Formats.OLDEST);
     }
 
     @AfterEach

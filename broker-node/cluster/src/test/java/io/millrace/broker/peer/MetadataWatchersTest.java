@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 
 final class MetadataWatchersTest {
     private final ClusterImage image = ClusterImageTest.changed(AccessChanges.putRules(
-            ClusterImageTest.changed(ClusterImageTest.formed(1).raiseFormats(Formats.SECOND)),
+            ClusterImageTest.changed(ClusterImageTest.formed(1).raiseFormats(Formats.OLDEST)),
             List.of(new Rule(
                     Rule.Effect.ALLOW, "user:ann", Rule.ANY, Resource.Kind.TOPIC, "orders", false, Operation.READ))));
 

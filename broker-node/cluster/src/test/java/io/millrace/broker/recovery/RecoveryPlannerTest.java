@@ -130,7 +130,7 @@ final class RecoveryPlannerTest {
                         new ShardEntry(0, ShardEntry.Kind.METADATA, replicas),
                         new ShardEntry(1, ShardEntry.Kind.DATA, List.of(1, 4, 5)),
                         new ShardEntry(2, ShardEntry.Kind.DATA, List.of(1, 4, 5)))));
-        image = changed(image.raiseFormats(Formats.THIRD));
+        image = changed(image.raiseFormats(Formats.OLDEST));
         for (int id = 1; id <= 5; id++) {
             image = changed(BrokerTransitions.register(
                     image, BrokerEntry.of(id, id, "", "host", 1, new Peer(id, id, "host", 2, 3, 4))));
@@ -422,7 +422,7 @@ final class RecoveryPlannerTest {
             PositionRow.create(rows, before.handle(), caughtUp, committed(END, MOVED_BASE));
             PositionRow.create(rows, before.handle(), behind, committed(END - 1, MOVED_BASE));
 
-            new OffsetGap(size, true)
+            new OffsetGap(size)
                     .apply(rows, 7, 9, Set.of(MOVED, mirror), payload -> new Extent(1, 64, payload.remaining()));
 
             assertThat(PartitionRow.all(rows)).extracting(Partition::logEnd).containsExactly(END + size, 0L);

@@ -7,7 +7,6 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.CertificateName;
 import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Credential;
-import io.millrace.broker.access.DeletedUser;
 import io.millrace.broker.access.Login;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.PasswordSalt;
@@ -20,7 +19,6 @@ import io.millrace.broker.access.Token;
 import io.millrace.broker.access.TokenText;
 import io.millrace.broker.access.User;
 import io.millrace.broker.metadata.image.AccessChanges;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.quota.SharedLimit;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.name.Namespace;
@@ -152,12 +150,6 @@ public final class AccessAdmin {
     }
 
     private User put(User user, @Nullable User replaced) {
-        if (user.fault() == null && !user.fitsSecondFormats()) {
-            Formats.require(
-                    Formats.THIRD,
-                    metadata.image(),
-                    user.isDisabled() ? "Disabling a user" : "This user name or role name");
-        }
         metadata.access().putUser(user, replaced);
         return user;
     }
@@ -210,14 +202,6 @@ public final class AccessAdmin {
     /** Deletes a user. What restricts its name stays; a cluster that cannot store that refuses the deletion. */
     public void deleteUser(Caller caller, String name) {
         authorize(caller, Operation.DELETE, "user/" + name, false).run(() -> {
-            User known = image().user(name);
-            if (known != null
-                    && (DeletedUser.of(known) != null
-                            || (known.method() == User.Method.OIDC
-                                    && !image().denials(known).isEmpty()))) {
-                Formats.require(
-                        Formats.THIRD, metadata.image(), "Deleting a user with revoked certificates or DENY rules");
-            }
             metadata.access().removeUser(name);
             // The ALLOW rules for the user's certificates must not apply to a new user of this name.
             List<Rule> markers = image().storedRules().stream()
@@ -237,7 +221,7 @@ public final class AccessAdmin {
 
     /**
      * Creates a token. Unless the caller is an administrator or has proved its password, the token expires with that of
-     * the caller at the latest. From formats 3 on it is also revoked with it.
+     * the caller at the latest, and is revoked with it.
      *
      * @param lifetime zero: {@link #STANDARD_LIFETIME}
      */
@@ -279,7 +263,7 @@ public final class AccessAdmin {
                         "Cannot create a token because the login has expired or was revoked. Log in again.");
             }
             expires = Math.min(expires, parent.expiresMillis());
-            parentId = metadata.image().formats() >= Formats.THIRD ? parent.id() : "";
+            parentId = parent.id();
         }
         Token token = new Token(text.id(), user, name, false, now, expires, text.hash(), parentId);
         metadata.access().putToken(token, List.of());
@@ -385,9 +369,6 @@ public final class AccessAdmin {
             String fault = rule.fault();
             if (fault != null) {
                 throw invalid("rules", fault);
-            }
-            if (!rule.fitsSecondFormats()) {
-                Formats.require(Formats.THIRD, metadata.image(), "A rule with this name or subject");
             }
         }
         if (!caller.may(Operation.ALTER, Resource.CLUSTER)) {

@@ -24,14 +24,13 @@ public final class ApiVersions {
      */
     public static CompletableFuture<ApiVersionsResponseData> answer(Apis apis, short error) {
         ApiVersionCollection versions = new ApiVersionCollection();
-        int formats = apis.formats();
-        for (Api api : apis.served(formats).values()) {
+        for (Api api : apis.served()) {
             versions.add(new ApiVersion()
                     .setApiKey(api.key())
                     .setMinVersion(api.lowest())
                     .setMaxVersion(api.highest()));
         }
         return CompletableFuture.completedFuture(
-                Features.addTo(new ApiVersionsResponseData().setErrorCode(error).setApiKeys(versions), formats));
+                Features.addTo(new ApiVersionsResponseData().setErrorCode(error).setApiKeys(versions), apis.formats()));
     }
 }

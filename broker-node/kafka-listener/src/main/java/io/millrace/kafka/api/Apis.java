@@ -1,10 +1,8 @@
 package io.millrace.kafka.api;
 
-import com.google.common.collect.Maps;
-import io.millrace.broker.metadata.image.Formats;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -38,22 +36,10 @@ import org.jspecify.annotations.Nullable;
  * All served APIs. An API is announced only if it answers every request correctly, be it with a refusal, because
  * clients change their behaviour by what is announced.
  * Kafka's own tables ({@code ApiKeys}) are not loaded: they cost a third of a second of CPU time at startup.
- *
- * <p>Some APIs write entries of {@link Formats#SECOND} or later formats.
- * A cluster whose upgrade is not finalised does not announce them.
  */
 public final class Apis {
-    /** The APIs of transactions, of the consumer group protocol, and of share groups. */
-    private static final Set<Integer> NEED_THIRD_FORMATS =
-            Set.of(24, 25, 26, 28, 61, 65, 66, 68, 69, 76, 77, 78, 79, 90, 91, 92);
-
-    private static final short WRITE_TXN_MARKERS = 27;
-
     private final KafkaCore core;
     private final Map<Short, Api> byKey;
-    private final Map<Short, Api> withSecondFormats;
-    private final Map<Short, Api> withThirdFormats;
-    private final Map<Short, Api> withFourthFormats;
 
     /** @param groups the APIs of consumer groups */
     public Apis(KafkaCore core, List<Api> groups) {
@@ -90,18 +76,14 @@ public final class Apis {
                 Api.of(60, 0, 2, 0, DescribeClusterRequestData::new, new DescribeCluster(core)),
                 Api.of(74, 0, 1, 0, ListConfigResourcesRequestData::new, new ListConfigResources(core)),
                 Api.of(75, 0, 0, 0, DescribeTopicPartitionsRequestData::new, new DescribeTopicPartitions(core)));
-        byKey = all.stream().map(this::measured).collect(Collectors.toUnmodifiableMap(Api::key, Function.identity()));
         List<Api> changes = List.of(
                 Api.of(33, 0, 2, 2, AlterConfigsRequestData::new, new AlterConfigs(core)),
                 Api.of(37, 0, 3, 2, CreatePartitionsRequestData::new, new CreatePartitions(core)),
                 Api.of(44, 0, 1, 1, IncrementalAlterConfigsRequestData::new, new IncrementalAlterConfigs(core)));
-        withFourthFormats = Stream.of(all, changes, groups, DelegationTokens.all())
+        byKey = Stream.of(all, changes, groups, DelegationTokens.all())
                 .flatMap(List::stream)
                 .map(this::measured)
                 .collect(Collectors.toUnmodifiableMap(Api::key, Function.identity()));
-        withThirdFormats = Map.copyOf(Maps.filterKeys(withFourthFormats, key -> key != WRITE_TXN_MARKERS));
-        withSecondFormats =
-                Map.copyOf(Maps.filterKeys(withThirdFormats, key -> !NEED_THIRD_FORMATS.contains((int) key)));
     }
 
     private Api measured(Api api) {
@@ -109,18 +91,14 @@ public final class Apis {
     }
 
     public @Nullable Api get(short key) {
-        return served(core.image().formats()).get(key);
+        return byKey.get(key);
     }
 
     int formats() {
         return core.image().formats();
     }
 
-    /** Returns the APIs by key that a cluster with these formats serves. */
-    Map<Short, Api> served(int formats) {
-        if (formats >= Formats.FOURTH) {
-            return withFourthFormats;
-        }
-        return formats >= Formats.THIRD ? withThirdFormats : formats >= Formats.SECOND ? withSecondFormats : byKey;
+    Collection<Api> served() {
+        return byKey.values();
     }
 }

@@ -3,7 +3,6 @@ package io.millrace.kafka.api;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.BrokerEntry;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.call.Call;
@@ -73,7 +72,6 @@ record FindCoordinator(KafkaCore core) implements Api.Handler<FindCoordinatorReq
         if (type == TRANSACTION) {
             try {
                 call.caller().check(Operation.DESCRIBE, Resource.transaction(key));
-                core.core().partitions().requireFormats(Formats.THIRD, "A transaction");
             } catch (FaultException e) {
                 // A lasting refusal is an authorization failure: with any other code, some clients would retry forever.
                 return found.setErrorCode(TransactionErrors.code(e, false))

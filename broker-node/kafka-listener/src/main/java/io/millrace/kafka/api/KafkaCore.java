@@ -9,7 +9,6 @@ import io.millrace.broker.core.Core;
 import io.millrace.broker.core.Elections;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.name.TopicName;
@@ -219,8 +218,7 @@ public record KafkaCore(
         return new TopicSettings(
                 core.topics().configs(),
                 image().replication() / 2 + 1,
-                image().backups().current() != 0
-                        || (core.fetches().hasObjectStore() && image().formats() >= Formats.THIRD),
+                image().backups().current() != 0 || core.fetches().hasObjectStore(),
                 image().formats());
     }
 

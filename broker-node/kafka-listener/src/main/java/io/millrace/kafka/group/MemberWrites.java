@@ -9,7 +9,6 @@ import io.millrace.replication.state.CommandOutcome;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,7 +23,6 @@ final class MemberWrites {
 
     private final Opened group;
     private final CoordinatorThread thread;
-    private final IntSupplier formats;
     private @Nullable CompletableFuture<Short> running;
     private @Nullable Next next;
     private boolean isOutdated;
@@ -32,8 +30,7 @@ final class MemberWrites {
 
     private record Next(StoredGroup snapshot, CompletableFuture<Short> done) {}
 
-    MemberWrites(Opened group, CoordinatorThread thread, IntSupplier formats) {
-        this.formats = formats;
+    MemberWrites(Opened group, CoordinatorThread thread) {
         this.group = group;
         this.thread = thread;
     }
@@ -74,7 +71,7 @@ final class MemberWrites {
         }
         next = null;
         running = write.done();
-        byte[] members = MembersCodec.encode(write.snapshot(), formats.getAsInt());
+        byte[] members = MembersCodec.encode(write.snapshot());
         if (members.length > Snapshot.MAX_BYTES) {
             LOG.warn(
                     "Cannot store group {}: its subscriptions and assignments are {} bytes, which exceeds the maximum"

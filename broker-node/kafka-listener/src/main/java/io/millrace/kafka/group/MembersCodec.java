@@ -3,7 +3,6 @@ package io.millrace.kafka.group;
 import com.google.common.collect.ImmutableSet;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.millrace.broker.group.ShareGroups;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.internal.v1.AssignedTopic;
 import io.millrace.internal.v1.ConsumerMemberState;
@@ -32,10 +31,8 @@ import java.util.UUID;
 final class MembersCodec {
     private MembersCodec() {}
 
-    static byte[] encode(StoredGroup group, int formats) {
-        boolean listsAll = group.isShare() && formats < Formats.FOURTH;
-        return message(listsAll ? WholeTopics.expand((ConsumerSnapshot) group) : group)
-                .toByteArray();
+    static byte[] encode(StoredGroup group) {
+        return message(group).toByteArray();
     }
 
     static GroupMembers message(StoredGroup group) {

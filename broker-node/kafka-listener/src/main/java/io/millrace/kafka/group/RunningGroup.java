@@ -93,8 +93,7 @@ final class RunningGroup {
                 ? new ConsumerGroup(consumers, limits.maxMembers(), thread.nanos())
                 : new ClassicGroup((Snapshot) stored, limits, thread.nanos());
         this.targets = new TargetUpdater(this, assignors, thread);
-        this.writes = new MemberWrites(
-                opened, thread, () -> assignors.partitions().image().formats());
+        this.writes = new MemberWrites(opened, thread);
         this.memory = memory;
         this.stableSince = thread.nanos();
         perform(List.of());

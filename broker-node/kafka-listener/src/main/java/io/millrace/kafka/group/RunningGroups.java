@@ -8,12 +8,9 @@ import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.group.ClassicGroups;
 import io.millrace.broker.group.ClassicGroups.Opened;
 import io.millrace.broker.group.ClassicLink;
-import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
-import io.millrace.error.FaultException;
 import io.millrace.kafka.group.state.ClassicGroup;
 import io.millrace.kafka.metrics.Rebalances;
-import io.millrace.protocol.Faults;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,17 +19,13 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Finds the Kafka groups whose home shards this broker leads, and resumes those with members when it begins to lead.
  * Owned by the coordinator's thread, on which all callbacks run.
  */
 final class RunningGroups implements Coordinator {
-    private static final Logger LOG = LoggerFactory.getLogger(RunningGroups.class);
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-    private static final long WARN_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final long OPEN_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final ClassicGroups groups;
@@ -50,9 +43,6 @@ final class RunningGroups implements Coordinator {
 
     /** Groups whose requests wait for a change of the core. */
     private final Map<QualifiedName, CompletableFuture<Void>> suspended = new HashMap<>();
-
-    /** When the next warning about old formats may be logged. */
-    private long warnAfter = Long.MIN_VALUE;
 
     /** Parameters: as for {@link KafkaGroupCoordinator}. */
     RunningGroups(
@@ -160,9 +150,6 @@ final class RunningGroups implements Coordinator {
             return already.thenCompose(
                     isMissing -> isMissing && !create ? event.apply(null) : with(name, create, event));
         }
-        if (!groups.isAvailable()) {
-            return CompletableFuture.failedFuture(unavailable(name));
-        }
         return open(name, create, event);
     }
 
@@ -212,20 +199,6 @@ final class RunningGroups implements Coordinator {
         });
         RunningGroup known = running.get(name);
         return known == null ? CompletableFuture.completedFuture(null) : known.drained();
-    }
-
-    private FaultException unavailable(QualifiedName name) {
-        long now = thread.machineNanos();
-        if (now >= warnAfter) {
-            warnAfter = now + WARN_NANOS;
-            LOG.warn(
-                    "Rejected a request for group {}: Kafka consumer groups require formats version 2. Once all brokers"
-                            + " run this release, run: millrace cluster finalize",
-                    name);
-        }
-        return Faults.unavailable(
-                GroupName.resource(name),
-                "Kafka consumer groups are not available until the cluster's upgrade is finalized. Run 'millrace cluster finalize'.");
     }
 
     private RunningGroup run(Opened opened) {

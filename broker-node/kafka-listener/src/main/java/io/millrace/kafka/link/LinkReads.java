@@ -4,7 +4,6 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.core.Core;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.mirror.MirrorCommands;
 import io.millrace.broker.metadata.mirror.ReadingLinks;
@@ -29,9 +28,7 @@ public record LinkReads(Core core, Caller caller, String name) {
 
     /** Whether the topic has to {@link #store} the link's name before the link reads it. */
     public boolean isNewTo(Topic topic) {
-        return core.metadata().image().formats() >= Formats.THIRD
-                && ReadingLinks.lacks(topic, name)
-                && caller.may(Operation.READ, Resource.topic(topic.name()));
+        return ReadingLinks.lacks(topic, name) && caller.may(Operation.READ, Resource.topic(topic.name()));
     }
 
     /** Stores the link's name. Blocks. After a failure, the link's next fetch tries again. */

@@ -1,6 +1,5 @@
 package io.millrace.kafka.api;
 
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.kafka.api.group.GroupApis;
 import io.millrace.kafka.api.security.SecurityApis;
 import io.millrace.kafka.api.share.ShareApis;
@@ -23,8 +22,6 @@ public final class ServedApis {
                 .flatMap(List::stream)
                 .toList();
         return new Apis(null, more)
-                .served(Formats.NEWEST).values().stream()
-                        .sorted(Comparator.comparingInt(Api::key))
-                        .toList();
+                .served().stream().sorted(Comparator.comparingInt(Api::key)).toList();
     }
 }

@@ -2,8 +2,8 @@ package io.millrace.kafka.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.internal.v1.GroupMembers;
 import io.millrace.kafka.group.state.ConsumerGroup;
 import io.millrace.kafka.group.state.ConsumerHeartbeat;
@@ -43,7 +43,7 @@ class MembersCodecTest {
         ConsumerSnapshot group = new ConsumerSnapshot(9, 8, 7, List.of(member));
         byte[] bytes = HexFormat.of().parseHex(GOLDEN);
 
-        assertThat(MembersCodec.encode(group, Formats.THIRD)).isEqualTo(bytes);
+        assertThat(MembersCodec.encode(group)).isEqualTo(bytes);
         assertThat(MembersCodec.decode(new MembersRow.Stored(9, 1, bytes))).isEqualTo(group);
     }
 
@@ -51,7 +51,7 @@ class MembersCodecTest {
     void aShareGroupDiffersOnlyInItsProtocolType() {
         ConsumerSnapshot group = new ConsumerSnapshot(9, 8, 7, List.of(), true);
         byte[] bytes = HexFormat.of().parseHex("0a0573686172652a0408081007");
-        assertThat(MembersCodec.encode(group, Formats.THIRD)).isEqualTo(bytes);
+        assertThat(MembersCodec.encode(group)).isEqualTo(bytes);
         assertThat(MembersCodec.decode(new MembersRow.Stored(9, 0, bytes))).isEqualTo(group);
     }
 
@@ -65,13 +65,18 @@ class MembersCodecTest {
         group.assign(Objects.requireNonNull(Target.compute(group.snapshot(), topic -> all, any -> Set.of())), 0);
         group.heartbeat(2, join, 0);
         ConsumerSnapshot state = group.snapshot();
-        byte[] compact = MembersCodec.encode(state, Formats.FOURTH);
-        byte[] listed = MembersCodec.encode(state, Formats.THIRD);
+        byte[] compact = MembersCodec.encode(state);
+        // Formats 3 list every partition.
+        GroupMembers.Builder withAll = GroupMembers.parseFrom(compact).toBuilder();
+        var member = withAll.getMembersBuilder(0);
+        for (var topic :
+                List.of(member.getTopicsBuilder(0), member.getConsumerBuilder().getTargetBuilder(0))) {
+            topic.clearEpochs().clearPartitions().addAllPartitions(Lists.transform(all, NamedPartition::number));
+        }
+        byte[] listed = withAll.build().toByteArray();
 
         assertThat(group.heapBytes()).isLessThan(2_000);
         assertThat(compact).hasSizeLessThan(100);
-        assertThat(GroupMembers.parseFrom(listed).getMembers(0).getTopics(0).getPartitionsCount())
-                .isEqualTo(1_000);
         for (byte[] bytes : List.of(compact, listed)) {
             assertThat(MembersCodec.decode(new MembersRow.Stored(state.generation(), 1, bytes)))
                     .isEqualTo(state);

@@ -194,14 +194,4 @@ class TopicSettingsTest {
                 .map(one -> one.source() + ":" + one.name() + "=" + one.value())
                 .collect(Collectors.joining(", "));
     }
-
-    @Test
-    void aNewSettingIsListedOnceTheClusterCanStoreIt() {
-        Topic topic = topic(Map.of(), Map.of());
-
-        assertThat(new TopicSettings(configs, 2, false, Formats.THIRD).shown(topic))
-                .doesNotContainKey("offload");
-        assertThat(settings.shown(topic)).containsKey("offload");
-        assertThat(configs.of(topic).asMap()).containsKey("offload");
-    }
 }

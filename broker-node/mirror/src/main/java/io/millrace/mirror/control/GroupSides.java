@@ -4,7 +4,6 @@ import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
 import io.millrace.broker.group.GroupSetting;
 import io.millrace.broker.group.ShareGroups;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.name.GroupName;
@@ -55,9 +54,7 @@ record GroupSides(
         if (isShare && name.length() > ShareGroups.MAX_NAME_LENGTH) {
             return "The name of a share group must have at most " + ShareGroups.MAX_NAME_LENGTH + " characters.";
         }
-        return isShare && plan.image().formats() < Formats.FOURTH
-                ? "Share groups are copied once the upgrade is finalized. Run: millrace cluster finalize"
-                : "";
+        return "";
     }
 
     /**

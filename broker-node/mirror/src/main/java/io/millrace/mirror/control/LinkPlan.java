@@ -306,11 +306,11 @@ public record LinkPlan(LinkEntry link, ClusterImage image, SourceCluster source)
                 : "its settings differ from those at the source, and a paused link does not copy them. Resume the link";
     }
 
-    /** Returns the settings for the mirror with this name. Newer ones follow when the cluster's upgrade is finalized. */
+    /** Returns the settings for the mirror with this name. */
     private Map<String, String> copied(String name, SourceSettings settings) {
         return Maps.filterKeys(SchemasTopic.settingsOfCopy(name, settings.copied()), key -> {
             TopicSetting setting = TopicSetting.of(key);
-            return setting != null && setting.isMirrored() && setting.formats() <= image.formats();
+            return setting != null && setting.isMirrored();
         });
     }
 

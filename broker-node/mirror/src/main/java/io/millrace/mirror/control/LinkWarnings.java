@@ -6,7 +6,6 @@ import com.google.common.collect.Maps;
 import io.millrace.broker.metadata.image.CleanupConfig;
 import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.broker.metadata.image.Topic;
-import io.millrace.broker.metadata.image.TopicConfig;
 import io.millrace.broker.metadata.image.TopicSetting;
 import io.millrace.broker.metadata.link.LinkEntry;
 import io.millrace.broker.metadata.link.Mirror;
@@ -55,7 +54,6 @@ record LinkWarnings(LinkPlan plan, LinkView view) {
                     sides, topics.stream().map(MirrorTopic::getSourceName).collect(Collectors.toSet())));
         }
         topics.forEach(topic -> warnings.add(batchLimit(topic)));
-        topics.forEach(topic -> warnings.add(validation(topic)));
         return warnings.stream().filter(warning -> !warning.isEmpty());
     }
 
@@ -181,16 +179,6 @@ record LinkWarnings(LinkPlan plan, LinkView view) {
             }
         });
         return warnings;
-    }
-
-    private String validation(MirrorTopic topic) {
-        SourceSettings settings = view.settings().get(topic.getSourceName());
-        return settings != null
-                        && TopicConfig.checksSchemaIds(settings.copied())
-                        && plan.image().formats() < TopicSetting.SCHEMA_VALIDATION.formats()
-                ? "topic " + topic.getName()
-                        + " has schema.validation=id, which is not copied until the upgrade of this cluster is finalized"
-                : "";
     }
 
     private String batchLimit(MirrorTopic topic) {

@@ -1,13 +1,11 @@
 package io.millrace.mirror.control;
 
-import static io.millrace.broker.metadata.image.ClusterImageTest.changed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.base.Splitter;
 import com.google.common.collect.ImmutableTable;
 import com.google.protobuf.ByteString;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.link.LinkEntry;
 import io.millrace.broker.name.Namespace;
@@ -260,7 +258,6 @@ final class ComparisonTest {
 
     @Test
     void aShareGroupWithoutAStartOffsetDiffersUnlessItStartsAtTheBeginning() {
-        image = changed(image.raiseFormats(Formats.FOURTH));
         log.clearOffsets();
         there.put(GROUP, new SourceGroup(true, true, ImmutableTable.of(), Set.of(), Set.of("orders"), ""));
         assertState(State.DIFFERENT, "no stored start offset");
@@ -273,7 +270,6 @@ final class ComparisonTest {
     @ParameterizedTest
     @CsvSource({"latest, 0, DIFFERENT", "latest, 100, EQUAL", "earliest, 0, EQUAL", "earliest, 40, DIFFERENT"})
     void aShareGroupMayLackTheStartOffsetOfOnePartition(String reset, long copied, State state) {
-        image = changed(image.raiseFormats(Formats.FOURTH));
         group.setIsShare(true);
         here.setShareGroup(GROUP).setOffset(copied);
         configs = Map.of(GROUP, Map.of("share.auto.offset.reset", reset));
@@ -301,7 +297,6 @@ final class ComparisonTest {
     @ParameterizedTest
     @CsvSource({"-1, 40, EQUAL, ''", "60, 40, EQUAL, ''", "50, 40, DIFFERENT, repeat up to 10", "0, 100, EQUAL, ''"})
     void theLagOfAShareGroupShowsAcknowledgementsAboveItsStart(long lag, long copied, State state, String detail) {
-        image = changed(image.raiseFormats(Formats.FOURTH));
         group.setIsShare(true);
         here.setShareGroup(GROUP).setOffset(copied);
         Committed start = new Committed(40, -1, "", lag).advanced(100);

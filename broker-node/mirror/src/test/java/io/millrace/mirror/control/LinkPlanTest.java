@@ -11,7 +11,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImageTest;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.KeyRange;
 import io.millrace.broker.metadata.image.Topic;
@@ -130,18 +129,14 @@ final class LinkPlanTest {
     }
 
     @Test
-    void schemaSettingsNeedFormats4AndTheOwnerNeedsTheSameName() {
+    void theOwnerOfSchemasIsCopiedOnlyUnderTheSameName() {
         SourceTopic schemas = source("_schemas", null, 1, 0, null);
         SourceSettings settings =
                 new SourceSettings(Map.of("schemas.owner", "millrace", "schema.validation", "id"), Map.of());
-        ClusterImage finalized = changed(image.raiseFormats(Formats.FOURTH));
 
-        assertThat(List.of(
-                        new LinkPlan(LINK, image, cluster()),
-                        new LinkPlan(LINK, finalized, cluster()),
-                        new LinkPlan(link("*", "west."), finalized, cluster())))
+        assertThat(List.of(new LinkPlan(LINK, image, cluster()), new LinkPlan(link("*", "west."), image, cluster())))
                 .map(plan -> plan.initialShape(schemas, settings).config())
-                .isEqualTo(List.of(Map.of(), settings.copied(), Map.of("schema.validation", "id")));
+                .isEqualTo(List.of(settings.copied(), Map.of("schema.validation", "id")));
     }
 
     @Test

@@ -62,7 +62,7 @@ class LinkWorkersTest {
     @BeforeEach
     void open() throws IOException {
         Files.writeString(directory.resolve(Links.LINK.source() + ".properties"), "");
-        metadata = new ElectedMetadata(directory, 1, Formats.THIRD);
+        metadata = new ElectedMetadata(directory, 1, Formats.OLDEST);
         metadata.admin().changeMirrors(MirrorCommands.putLink(Links.LINK, null));
     }
 

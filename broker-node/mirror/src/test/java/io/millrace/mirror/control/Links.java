@@ -52,7 +52,7 @@ final class Links {
 
     static ClusterImage mirroring(SourceTopic source) {
         ClusterImage linked = changed(MirrorCommands.decide(
-                changed(formed(1).raiseFormats(Formats.THIRD)), MirrorCommands.putLink(LINK, null)));
+                changed(formed(1).raiseFormats(Formats.OLDEST)), MirrorCommands.putLink(LINK, null)));
         Mirror.Origin origin = new Mirror.Origin("a", source.id(), source.name());
         return after(
                 linked,

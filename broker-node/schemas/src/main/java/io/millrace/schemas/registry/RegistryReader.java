@@ -2,7 +2,6 @@ package io.millrace.schemas.registry;
 
 import com.google.protobuf.ByteString;
 import io.millrace.broker.leader.CallScope;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.broker.metadata.image.Topic;
@@ -55,7 +54,8 @@ record RegistryReader(MetadataShard metadata, Partitions partitions, Router rout
 
     /** Blocks until it has a view with every record that was acknowledged before the call. */
     RegistryView catchUp(Namespace namespace, RegistryView known) {
-        if (topic(namespace) == null && partitions.currentImage(RESOURCE).formats() >= Formats.FOURTH) {
+        if (topic(namespace) == null) {
+            var unused = partitions.currentImage(RESOURCE); // fails at once if the metadata has no leader
             metadata.catchUp();
         }
         Topic topic = topic(namespace);
@@ -88,7 +88,7 @@ record RegistryReader(MetadataShard metadata, Partitions partitions, Router rout
         ReadSchemasRequest request = ReadSchemasRequest.newBuilder()
                 .setTopicId(IdBytes.of(topic.id()))
                 .setOffset(view.endOffset())
-                .setConfirm(confirm && metadata.image().formats() >= Formats.THIRD)
+                .setConfirm(confirm)
                 .build();
         return router.call(
                 CallTarget.partition(topic, 0),

@@ -6,7 +6,6 @@ import com.google.protobuf.ByteString;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.leader.Retry;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
@@ -175,7 +174,6 @@ final class RegistryWriter {
     }
 
     private void createTopic(Namespace namespace, Retry backoff, long deadlineNanos) {
-        core.partitions().requireFormats(Formats.FOURTH, "Changing the schema registry");
         try {
             var request = new Topics.Request(SchemasTopic.NAME, 1, 0, null, SchemasTopic.SETTINGS, "");
             var unused = core.topics().create(Caller.BROKER.in(namespace), request, false, deadlineNanos);

@@ -1,7 +1,5 @@
 package io.millrace.tiered.backup;
 
-import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.routing.CallPolicy;
 import io.millrace.broker.metadata.routing.CallTarget;
@@ -28,22 +26,19 @@ public record BackupCommands(BackupServices services) {
     /** Returns the status. If the leader of the metadata cannot have one, it contains the reason. */
     public BackupStatus status() {
         Repositories repositories = services.repositories();
-        ClusterImage image = repositories.image().get();
-        Fault disagreement = repositories.disagreement(image);
+        Fault disagreement = repositories.disagreement(repositories.image().get());
         try {
-            if (image.formats() >= Formats.THIRD) {
-                return call(ManageBackupRequest.getDefaultInstance()).getStatus();
-            }
+            return call(ManageBackupRequest.getDefaultInstance()).getStatus();
         } catch (FaultException e) {
             if (disagreement == null) {
                 throw e;
             }
+            return BackupStatus.newBuilder()
+                    .setState(BackupStatus.State.WAITING)
+                    .setUrl(repositories.url())
+                    .setError(disagreement.message())
+                    .build();
         }
-        return BackupStatus.newBuilder()
-                .setState(BackupStatus.State.WAITING)
-                .setUrl(repositories.url())
-                .setError(disagreement == null ? "" : disagreement.message())
-                .build();
     }
 
     /** Runs a command, and returns the status after it. A new leader of the metadata repeats the command. */

@@ -1,7 +1,6 @@
 package io.millrace.tiered.backup;
 
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.replica.MetadataTerm;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.error.Fault;
@@ -21,7 +20,7 @@ import java.util.function.Supplier;
  * The snapshots of the metadata and of the shards at one instant, after the shards have uploaded theirs.
  *
  * @param shardMillis the shard time of the metadata at that instant
- * @param dateMillis its date; the shard time before formats 4
+ * @param dateMillis its date
  * @param shards the reports, by shard
  * @param failures why the snapshots do not form a restore point, other than {@code misses}
  * @param misses the snapshots that were not taken at the instant. Another attempt may succeed at once
@@ -50,11 +49,11 @@ record ConsistentSnapshot(
         leaders.forEach((shard, leader) -> led.computeIfAbsent(leader.broker(), broker -> new ArrayList<>())
                 .add(shard));
 
-        Long dateOffset = term.image().formats() >= Formats.FOURTH ? calls.dateOffsetMillis() : null;
+        long dateOffset = calls.dateOffsetMillis();
         Map<Integer, ItemResult<ClockReading>> clocks = ClockReading.fastest(led.keySet(), calls::clocks);
         long instant = services.now() + lead.toNanos();
         long shardMillis = term.nowMillis() + lead.toMillis();
-        long dateMillis = dateOffset == null ? shardMillis : dateOffset + TimeUnit.NANOSECONDS.toMillis(instant);
+        long dateMillis = dateOffset + TimeUnit.NANOSECONDS.toMillis(instant);
         Supplier<ClusterImage> scheduled =
                 term.scheduleSnapshot(request.getNumber(), () -> services.now() - instant >= 0);
         boolean isMetadataOnTime = services.now() - instant < 0;

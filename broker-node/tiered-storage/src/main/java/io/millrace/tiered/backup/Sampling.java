@@ -1,6 +1,5 @@
 package io.millrace.tiered.backup;
 
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.replica.MetadataTerm;
 import io.millrace.internal.v1.BackupRow;
 import io.millrace.internal.v1.BackupStatus;
@@ -47,9 +46,6 @@ final class Sampling {
 
     /** Called only while the cluster has a restore point. */
     boolean isDue() {
-        if (term.image().formats() < Formats.FOURTH) {
-            return false;
-        }
         if (possibleSinceNanos == null) {
             attemptedNanos = services.now();
             possibleSinceNanos = attemptedNanos;

@@ -2,7 +2,6 @@ package io.millrace.tiered.backup;
 
 import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.ops.NewProblems;
 import io.millrace.error.FaultException;
@@ -53,8 +52,7 @@ public final class StoreRegistration {
     public void registerOrFail() {
         ClusterImage image = metadata.image();
         String url = repositories == null ? "" : repositories.url();
-        if (image.formats() >= Formats.THIRD
-                && !url.equals(image.backups().urls().getOrDefault(broker, ""))) {
+        if (!url.equals(image.backups().urls().getOrDefault(broker, ""))) {
             var unused = metadata.changeBackups(BackupCommand.newBuilder()
                     .setRegisterUrl(
                             BackupRow.StoreUrl.newBuilder().setBroker(broker).setUrl(url)));

@@ -1,7 +1,6 @@
 package io.millrace.tiered.gc;
 
 import io.millrace.broker.metadata.backup.BackupState;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.internal.v1.RestoreRow;
 import io.millrace.objects.format.Lock;
@@ -44,7 +43,7 @@ public record OwnLocks(Repositories repositories, String clusterId) {
     private String restoreReason(Repository locked) {
         return repositories
                 .findCurrent()
-                .filter(own -> !own.equals(locked) && repositories.image().get().formats() >= Formats.FOURTH)
+                .filter(own -> !own.equals(locked))
                 .map(own -> RESTORE_INTO + own.id())
                 .orElse(RESTORE);
     }

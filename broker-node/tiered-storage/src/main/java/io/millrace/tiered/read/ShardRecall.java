@@ -1,7 +1,6 @@
 package io.millrace.tiered.read;
 
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Router;
@@ -217,7 +216,6 @@ final class ShardRecall {
     /** Returns how many bytes this step may recall, at least {@code neededBytes}. Otherwise it throws why the shard waits. */
     private long room(int neededBytes) {
         ClusterImage image = services.image().get();
-        Formats.require(Formats.FOURTH, image, "Recalling offloaded records");
         requireNoVerification();
         ShardEntry entry = image.shards().get(shard.id());
         List<Integer> brokers = new ArrayList<>(entry == null ? List.of() : entry.replicas());

@@ -3,7 +3,6 @@ package io.millrace.tiered.repository;
 import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.objects.format.ObjectId;
@@ -99,13 +98,6 @@ public record Repositories(ObjectStore store, String url, Supplier<ClusterImage>
 
     /** Returns why not all brokers can use this store; null: they can. */
     public @Nullable Fault disagreement(ClusterImage metadata) {
-        if (metadata.formats() < Formats.THIRD) {
-            return Fault.of(
-                    ErrorCode.UNSUPPORTED_VERSION,
-                    RESOURCE,
-                    "object-store.url has no effect until the upgrade is finalized. After upgrading all brokers, run:"
-                            + " millrace cluster finalize");
-        }
         for (BrokerEntry broker : metadata.brokers().values()) {
             String other = metadata.backups().urls().get(broker.id());
             if (broker.state() != BrokerEntry.State.REMOVED && !url.equals(other)) {

@@ -2,7 +2,6 @@ package io.millrace.tiered.restore;
 
 import com.google.common.base.Utf8;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.name.TopicName;
@@ -49,8 +48,7 @@ record QueueCopies(ClusterImage image) {
                     : queue.withName(name).withSettings(queue.settings().keepingMessages());
             queues.put(restored.name(), restored);
         }
-        return topic.withQueues(queues)
-                .withQueueConfig(topic.queueConfig().keepingMessages(image.formats() >= Formats.FOURTH));
+        return topic.withQueues(queues).withQueueConfig(topic.queueConfig().keepingMessages(true));
     }
 
     static String freeName(String name, Predicate<String> isTaken) {

@@ -3,7 +3,6 @@ package io.millrace.tiered.restore;
 import io.millrace.broker.access.AccessImage;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.replica.MetadataShard;
@@ -117,12 +116,23 @@ public final class Restores {
         new RestoreEntries(metadata, restore.getId()).end(0, "The restore was cancelled.");
     }
 
+    /** A restore point with later formats would add rows that the brokers of the previous release cannot read. */
+    static void checkFormats(ClusterImage point, ClusterImage cluster) {
+        if (point.formats() > cluster.formats()) {
+            throw Faults.failed(
+                    ErrorCode.UNSUPPORTED_VERSION,
+                    "cluster/" + cluster.clusterId(),
+                    "This restore point needs formats " + point.formats() + ", but the cluster still uses formats "
+                            + cluster.formats() + ". After upgrading all brokers, run: millrace cluster finalize");
+        }
+    }
+
     private Prepared prepare(RestoreRequest request) {
         repositories.requireRestorable();
         RestorePoints points = new RestorePoints(repositories);
         RestorePoint point = points.choose(request);
         ClusterImage image = metadata.image();
-        Formats.require(point.image().formats(), image, "This restore point");
+        checkFormats(point.image(), image);
         Set<UUID> used = new TreeSet<>(Set.of(uuid(point, point.repository().id())));
         point.manifest().repositories().values().forEach(id -> used.add(uuid(point, id)));
         RestoreRow.Builder restore = intent(request, point)

@@ -3,7 +3,6 @@ package io.millrace.tiered.restore;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Sets;
 import io.millrace.broker.metadata.backup.BackupState;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
@@ -265,7 +264,7 @@ public final class Verifications {
         if (!result.getDamage().isEmpty()) {
             LOG.warn("Restore point {} is damaged: {}", result.getRestorePoint(), result.getDamage());
         }
-        if (metadata.image().formats() >= Formats.FOURTH && repositories.isUsable()) {
+        if (repositories.isUsable()) {
             verified.getVerificationBuilder().setTimeMillis(clock.millis());
             var unused = metadata.changeBackups(BackupCommand.newBuilder().setVerified(verified));
         }

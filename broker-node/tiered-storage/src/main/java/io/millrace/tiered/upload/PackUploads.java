@@ -50,8 +50,7 @@ final class PackUploads {
                         .setMaxTimestamp(plan.maxTimestamp())
                         .setAppendedMillis(plan.appendedMillis()),
                 block.bytes());
-        blocks.add(run.inFormats(plan)
-                .at(new PackId(run.repositoryNumber(), id.number(), id.random()), added.getPosition()));
+        blocks.add(plan.at(new PackId(run.repositoryNumber(), id.number(), id.random()), added.getPosition()));
         if (pack.isFull()) {
             flush();
         }

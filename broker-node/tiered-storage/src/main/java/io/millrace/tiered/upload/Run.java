@@ -2,7 +2,6 @@ package io.millrace.tiered.upload;
 
 import com.google.common.base.Suppliers;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicConfig;
@@ -13,7 +12,6 @@ import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.protocol.Faults;
 import io.millrace.replication.state.PartitionId;
-import io.millrace.replication.state.tier.BlockPlan;
 import io.millrace.storage.PackId;
 import io.millrace.tiered.repository.Repositories;
 import java.util.Set;
@@ -38,9 +36,6 @@ final class Run {
     private final Set<PackId> vacated;
     private final Supplier<Repository> repository;
 
-    /** As of before the snapshot, so that no block has later formats than the metadata of its restore point. */
-    private final int formats;
-
     private volatile boolean isCancelled;
 
     Run(
@@ -51,7 +46,6 @@ final class Run {
             LongSupplier nanos) {
         this.request = request;
         this.repositories = repositories;
-        this.formats = repositories.image().get().formats();
         this.configs = configs;
         this.random = random;
         this.nanos = nanos;
@@ -95,11 +89,6 @@ final class Run {
         } catch (ObjectStoreException e) {
             return false;
         }
-    }
-
-    /** Returns a plan whose block the cluster's formats allow. */
-    BlockPlan inFormats(BlockPlan plan) {
-        return formats >= Formats.FOURTH ? plan : plan.withoutEarlierTimes();
     }
 
     boolean wantsFullSnapshots() {

@@ -20,7 +20,7 @@ class BackupLeaderTest {
     @ParameterizedTest
     @EnumSource
     void aDeposedLeaderDoesNotChooseTheRepository(Successor successor, @TempDir Path directory, @TempDir Path store) {
-        try (ElectedMetadata metadata = new ElectedMetadata(directory, 1, Formats.THIRD)) {
+        try (ElectedMetadata metadata = new ElectedMetadata(directory, 1, Formats.OLDEST)) {
             Repositories repositories = new Repositories(new DirectoryStore(store), "file:///store", metadata::image);
             new StoreRegistration(1, metadata.admin(), repositories).register();
             BackupServices services = new BackupServices(

@@ -103,7 +103,7 @@ class OwnLocksTest {
 
     private static OwnLocks locksOf(BackupState state, Path directory) {
         ClusterImage upgraded =
-                ((ClusterImage.Outcome.Changed) ClusterImage.EMPTY.raiseFormats(Formats.FOURTH)).image();
+                ((ClusterImage.Outcome.Changed) ClusterImage.EMPTY.raiseFormats(Formats.OLDEST)).image();
         Repositories repositories = new Repositories(
                 new DirectoryStore(directory),
                 "",

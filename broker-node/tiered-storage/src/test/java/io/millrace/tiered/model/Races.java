@@ -69,7 +69,7 @@ final class Races {
         }
 
         int initialFormats() {
-            return this == OVERTAKEN_COLLECTION ? Formats.THIRD : Formats.NEWEST;
+            return this == OVERTAKEN_COLLECTION ? Formats.OLDEST - 1 : Formats.NEWEST;
         }
     }
 

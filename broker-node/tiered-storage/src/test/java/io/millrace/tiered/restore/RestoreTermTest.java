@@ -23,7 +23,7 @@ class RestoreTermTest {
     @EnumSource
     @SuppressWarnings("NullAway") // the restore sends no command to a shard
     void aDeposedLeaderDoesNotEndTheRestore(Successor successor, @TempDir Path directory, @TempDir Path store) {
-        try (ElectedMetadata metadata = new ElectedMetadata(directory, 1, Formats.THIRD)) {
+        try (ElectedMetadata metadata = new ElectedMetadata(directory, 1, Formats.OLDEST)) {
             Repositories repositories = new Repositories(new DirectoryStore(store), "file:///store", metadata::image);
             repositories.get(REPOSITORY).create("source");
             RestoreEntries entries = new RestoreEntries(metadata.admin(), IdBytes.of(new UUID(4, 4)));

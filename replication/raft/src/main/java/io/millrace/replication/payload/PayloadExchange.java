@@ -17,7 +17,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +40,7 @@ public final class PayloadExchange implements PeerListener, AutoCloseable {
     private static final long PULL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final PayloadEvents events;
-    private final BooleanSupplier mayAttach;
+    private final int maxAttachedBytes;
     private final long memoryBytes;
     private final LongSupplier nanos;
     private final Map<Integer, ShardPayloads> shards = new ConcurrentHashMap<>();
@@ -55,13 +54,12 @@ public final class PayloadExchange implements PeerListener, AutoCloseable {
     private volatile IntConsumer onOrphaned = shard -> {};
 
     /**
-     * @param mayAttach whether all brokers read attached payloads. An older one would ignore them, wait for a push, and
-     *     then pull each payload
+     * @param maxAttachedBytes the largest payload that travels in an append request; the same on all brokers
      * @param memoryBytes is divided among the shards: see {@link #shardBytes}
      */
-    public PayloadExchange(PayloadEvents events, BooleanSupplier mayAttach, long memoryBytes, LongSupplier nanos) {
+    public PayloadExchange(PayloadEvents events, int maxAttachedBytes, long memoryBytes, LongSupplier nanos) {
         this.memoryBytes = memoryBytes;
-        this.mayAttach = mayAttach;
+        this.maxAttachedBytes = maxAttachedBytes;
         this.events = events;
         this.nanos = nanos;
         ScheduledThreadPoolExecutor one = new ScheduledThreadPoolExecutor(1, Threads.named("payload-pull"));
@@ -120,7 +118,7 @@ public final class PayloadExchange implements PeerListener, AutoCloseable {
     }
 
     private boolean isAttached(int length) {
-        return length <= MAX_ATTACHED_BYTES && mayAttach.getAsBoolean();
+        return length <= maxAttachedBytes;
     }
 
     /** See {@link ShardPayloads#attached}. */

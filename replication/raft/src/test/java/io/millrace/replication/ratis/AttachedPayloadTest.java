@@ -29,8 +29,7 @@ class AttachedPayloadTest {
 
     @BeforeEach
     void start(@TempDir Path directory) throws Exception {
-        cluster = new TestRaftGroup(directory, 3);
-        cluster.attaches = true;
+        cluster = new TestRaftGroup(directory, 3, MAX_ATTACHED_BYTES);
         cluster.nodes().forEach(node -> node.shardLog.isInMemory = true);
         cluster.net.push = (from, to, id) -> {
             pushes.incrementAndGet();
@@ -67,17 +66,6 @@ class AttachedPayloadTest {
         propose(1, i -> MAX_ATTACHED_BYTES + 1);
         cluster.awaitEqual(names);
         assertThat(pushes).hasValue(2);
-    }
-
-    @Test
-    void allPayloadsArePushedUntilEveryBrokerReadsAttachedOnes() throws Exception {
-        cluster.attaches = false;
-        propose(5, i -> 100);
-        assertThat(pushes).hasValue(10);
-        cluster.attaches = true;
-        propose(5, i -> 100);
-        cluster.awaitEqual(names);
-        assertThat(pushes).hasValue(10);
     }
 
     @Test

@@ -39,8 +39,7 @@ public final class TestRaftGroup implements AutoCloseable {
     final AtomicInteger reopened = new AtomicInteger();
     final Map<Integer, AtomicInteger> behind = new ConcurrentHashMap<>();
 
-    /** Whether small payloads travel in append requests. */
-    volatile boolean attaches;
+    private final int maxAttachedBytes;
 
     /** The clock by which followers wait for pushes. */
     volatile LongSupplier payloadNanos = System::nanoTime;
@@ -89,7 +88,7 @@ public final class TestRaftGroup implements AutoCloseable {
                         @Override
                         public void died(int broker) {}
                     },
-                    () -> attaches,
+                    maxAttachedBytes,
                     PAYLOAD_BYTES,
                     () -> payloadNanos.getAsLong());
             streams = new LocalStreams(net, id);
@@ -163,6 +162,11 @@ public final class TestRaftGroup implements AutoCloseable {
     }
 
     public TestRaftGroup(Path directory, int count) throws IOException {
+        this(directory, count, 0);
+    }
+
+    TestRaftGroup(Path directory, int count, int maxAttachedBytes) throws IOException {
+        this.maxAttachedBytes = maxAttachedBytes;
         this.directory = directory;
         for (int id = 1; id <= count; id++) {
             voters.add(newVoter(id));

@@ -75,7 +75,8 @@ class CatchUpTest {
             Path own = place(voter.brokerId());
             Files.createDirectories(own.resolve("raft"));
             replica = new DiskReplica(own, voter.peerId(), Time.system(), System::nanoTime);
-            exchange = new PayloadExchange(new Deaf(), () -> true, Long.MAX_VALUE, System::nanoTime);
+            exchange = new PayloadExchange(
+                    new Deaf(), PayloadExchange.MAX_ATTACHED_BYTES, Long.MAX_VALUE, System::nanoTime);
             streams = new LocalStreams(net, voter.brokerId());
             exchange.attach(streams);
             host = RatisHost.start(

@@ -7,7 +7,6 @@ import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.link.LinkEntry;
 import io.millrace.broker.rpc.call.Callers;
@@ -177,9 +176,7 @@ public final class MirrorService extends MirrorServiceGrpc.MirrorServiceImplBase
     }
 
     private Change administer(Operation operation) {
-        Change change = Callers.current().administer(operation, Resource.CLUSTER, false);
-        Formats.require(Formats.THIRD, image.get(), "Mirroring");
-        return change;
+        return Callers.current().administer(operation, Resource.CLUSTER, false);
     }
 
     private static void checkPatterns(String link, List<String> topics, List<String> groups) {

@@ -2,7 +2,6 @@ package io.millrace.broker.rpc.produce;
 
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.forward.Forwarding;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Deadlines;
@@ -41,9 +40,7 @@ public record TransactionListing(
 
     ListTransactionsResponse list(ListTransactionsRequest request) {
         ListTransactionsResponse.Builder response = ListTransactionsResponse.newBuilder();
-        if (forwarding == null
-                || request.getCoordinatedHere()
-                || partitions.image().formats() < Formats.THIRD) {
+        if (forwarding == null || request.getCoordinatedHere()) {
             response.mergeFrom(listHere(request));
         } else {
             var parts = forwarding

@@ -6,7 +6,6 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.forward.Forwarding;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Deadlines;
@@ -171,7 +170,6 @@ public final class TransactionService extends TransactionServiceGrpc.Transaction
         Forwarding others = ForwardMark.isOnCurrentCall() ? forwarding : null;
         Caller caller = Callers.current();
         Supplier<CompletableFuture<A>> call = () -> {
-            partitions.requireFormats(Formats.THIRD, "A transaction");
             return others == null
                     ? here.apply(caller)
                     : others.atLeader(

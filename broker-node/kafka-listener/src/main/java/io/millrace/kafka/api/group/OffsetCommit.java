@@ -3,7 +3,6 @@ package io.millrace.kafka.api.group;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.error.ErrorCode;
 import io.millrace.kafka.api.Api;
@@ -99,8 +98,7 @@ record OffsetCommit(KafkaCore core, KafkaGroupCoordinator groups) implements Api
                         new PartitionId(topic.id(), number),
                         one.committedOffset(),
                         one.committedLeaderEpoch(),
-                        metadata,
-                        core.image()));
+                        metadata));
         return KafkaError.NONE;
     }
 
@@ -132,7 +130,7 @@ record OffsetCommit(KafkaCore core, KafkaGroupCoordinator groups) implements Api
             OffsetCommitRequestData request, Map<Integer, List<StoredPosition>> byShard) {
         ClusterImage image = core.image();
         Map<UUID, Map<Integer, Long>> byTopic = new HashMap<>();
-        if (request.generationIdOrMemberEpoch() < 0 && image.formats() >= Formats.THIRD) {
+        if (request.generationIdOrMemberEpoch() < 0) {
             byShard.values().stream()
                     .flatMap(List::stream)
                     .forEach(one -> byTopic.computeIfAbsent(one.partition().topic(), any -> new HashMap<>())

@@ -1,7 +1,5 @@
 package io.millrace.kafka.api.group;
 
-import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.routing.PositionStanding;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Position;
@@ -22,9 +20,8 @@ final class Offsets {
 
     private Offsets() {}
 
-    static StoredPosition position(
-            PartitionId partition, long offset, int leaderEpoch, String metadata, ClusterImage image) {
-        return offset == EARLIEST && image.formats() >= Formats.THIRD
+    static StoredPosition position(PartitionId partition, long offset, int leaderEpoch, String metadata) {
+        return offset == EARLIEST
                 ? new StoredPosition(partition, 0, EARLIEST, metadata)
                 : new StoredPosition(partition, offset, Math.max(NO_EPOCH, leaderEpoch), metadata);
     }

@@ -1,6 +1,5 @@
 package io.millrace.kafka.api.message;
 
-import io.millrace.broker.metadata.image.Formats;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureKey;
 import org.apache.kafka.common.message.ApiVersionsResponseData.SupportedFeatureKey;
@@ -24,11 +23,9 @@ public final class Features {
 
     public static ApiVersionsResponseData addTo(ApiVersionsResponseData response, int formats) {
         add(response, METADATA_VERSION, LEVEL);
-        if (formats >= Formats.THIRD) {
-            add(response, TRANSACTION_VERSION, TRANSACTION_LEVEL);
-            add(response, "group.version", (short) 1);
-            add(response, "share.version", (short) 1);
-        }
+        add(response, TRANSACTION_VERSION, TRANSACTION_LEVEL);
+        add(response, "group.version", (short) 1);
+        add(response, "share.version", (short) 1);
         return response.setFinalizedFeaturesEpoch(formats);
     }
 

@@ -13,7 +13,7 @@ import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
 
-/** The APIs of this package. They need formats 3, and WriteTxnMarkers needs formats 4. */
+/** The APIs of this package. */
 public final class TransactionApis {
     /** The first version of AddPartitionsToTxn, AddOffsetsToTxn and EndTxn that has PRODUCER_FENCED. */
     private static final int FIRST_WITH_FENCED = 2;

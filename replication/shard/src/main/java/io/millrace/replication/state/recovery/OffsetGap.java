@@ -32,9 +32,8 @@ import java.util.function.Function;
  * epoch detects the loss, and any other continues at the first new record. Pure.
  *
  * @param size the number of offsets; 0: none are skipped
- * @param writesRuns whether the formats allow a queue to store many settled offsets in one row
  */
-public record OffsetGap(int size, boolean writesRuns) {
+public record OffsetGap(int size) {
     /**
      * Appends the batches. Mirrors and read-only partitions get none, because they must agree with another cluster.
      *
@@ -62,8 +61,7 @@ public record OffsetGap(int size, boolean writesRuns) {
             payload.put(batch);
             PositionRow.changeAll(rows, partition.handle(), known -> passing(known, gap, epoch));
             // A queue would count the offsets as messages until it has read them.
-            QueueChange skip =
-                    new QueueChange.Lease(0, List.of(), List.of(gap), List.of(), FirstLeases.UNKNOWN, writesRuns);
+            QueueChange skip = new QueueChange.Lease(0, List.of(), List.of(gap), List.of(), FirstLeases.UNKNOWN, true);
             for (UUID queue : QueueRows.queuesOf(rows, partition.handle())) {
                 commands.add(new ShardCommand.OnQueue(partition.id(), queue, skip));
             }
