@@ -85,7 +85,12 @@ final class SharedPartition {
         reader = SubscribedPartition.after(reader.progress(), reader.number(), duty.epoch());
     }
 
+    boolean isRevokedFor(long nowNanos, long nanos) {
+        return revokedNanos != null && nowNanos - revokedNanos >= nanos;
+    }
+
+    /** @param timeoutNanos 0: the partition waits for its commit without a limit */
     boolean mayRelease(long nowNanos, long timeoutNanos) {
-        return revokedNanos != null && (!awaitsCommit() || nowNanos - revokedNanos >= timeoutNanos);
+        return isRevoked() && (!awaitsCommit() || (timeoutNanos > 0 && isRevokedFor(nowNanos, timeoutNanos)));
     }
 }

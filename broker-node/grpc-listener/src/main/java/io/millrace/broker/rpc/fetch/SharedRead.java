@@ -41,7 +41,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Used by one thread at a time. Other threads pass their results as {@link #events}.
  */
 final class SharedRead implements StreamedRead<SubscribeResponse> {
-    private static final int DEFAULT_HANDOVER_MILLIS = 30_000;
     private static final int DEFAULT_UNCOMMITTED = 1_000;
 
     /** The uncommitted records are divided into this many responses, so that the client need not wait for the next. */
@@ -91,10 +90,7 @@ final class SharedRead implements StreamedRead<SubscribeResponse> {
         this.timers = timers;
         this.nanos = nanos;
         this.heartbeat = new Heartbeat(nanos);
-        this.handoverNanos = TimeUnit.MILLISECONDS.toNanos(
-                request.getHandoverTimeoutMillis() == 0
-                        ? DEFAULT_HANDOVER_MILLIS
-                        : Integer.toUnsignedLong(request.getHandoverTimeoutMillis()));
+        this.handoverNanos = TimeUnit.MILLISECONDS.toNanos(Integer.toUnsignedLong(request.getHandoverTimeoutMillis()));
         this.maxUncommitted = request.getMaxUncommitted() == 0 ? DEFAULT_UNCOMMITTED : request.getMaxUncommitted();
         this.member = group.member(() -> inProgress, () -> wake.run());
     }
@@ -306,6 +302,11 @@ final class SharedRead implements StreamedRead<SubscribeResponse> {
             response.addWarnings("The stream is paused, because " + maxUncommitted
                     + " records are not committed (max_uncommitted). Commit the positions of each response.");
         }
+        claimed.values().stream()
+                .filter(each -> each.isRevokedFor(now, WARNING_NANOS))
+                .findFirst()
+                .ifPresent(each -> response.addWarnings("Partition " + number(each.duty())
+                        + " cannot move to another member until its last position is committed."));
         if (now - member.confirmedNanos() > WARNING_NANOS) {
             response.addWarnings(
                     "This broker cannot reach the group's coordinator. Try another broker if this persists.");
