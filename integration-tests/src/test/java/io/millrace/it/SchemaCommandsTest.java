@@ -200,7 +200,7 @@ final class SchemaCommandsTest {
     }
 
     @Test
-    void theExactFormKeepsTheTypeOfARecordAndTheReadableOneWarns() {
+    void bothFormsKeepTheTypeOfARecordAndAnAmbiguousLineIsInvalid() {
         run(
                 0,
                 "schema register events - --type protobuf",
@@ -209,12 +209,13 @@ final class SchemaCommandsTest {
         String exact = run(0, "consume orders --from start --exact --quiet");
         String readable = run(0, "consume orders --from start --decode --quiet");
 
-        assertThat(run(0, "produce orders --schema events --exact", exact)).doesNotContain("warning");
-        assertThat(run(0, "produce orders --schema events", readable))
-                .contains("warning: (stdin):1 is ambiguous", "shop.Deleted", "1 ambiguous line");
-        assertThat(run(0, "consume orders --from start --exact --quiet"))
-                .isEqualTo(exact + exact + exact.replace("Deleted", "Created"));
-        assertThat(run(0, "search orders --field @type=Deleted")).contains("found 2 records");
+        run(0, "produce orders --schema events --exact", exact);
+        run(0, "produce orders --schema events", readable);
+        assertThat(run(5, "produce orders --schema events", "{\"id\":\"7\"}")).contains("ambiguous", "shop.Deleted");
+        assertThat(run(0, "consume orders --from start --exact --quiet")).isEqualTo(exact.repeat(3));
+        for (String filter : List.of("@type=Deleted", "id=7", "shop.Deleted.id=7")) {
+            assertThat(run(0, "search orders --field " + filter)).contains("found 3 records");
+        }
         run(2, "produce orders --exact");
     }
 
@@ -223,7 +224,7 @@ final class SchemaCommandsTest {
         run(0, "schema register mixed - --type avro", "[\"string\",\"long\"]");
         run(0, "produce orders --schema mixed", "\"17\"");
 
-        assertThat(run(0, "consume orders --from start --decode --quiet")).contains("warning", "--exact");
+        assertThat(run(0, "consume orders --from start --decode --quiet")).isEqualTo("\"17\"\n");
         assertThat(run(0, "consume orders --from start --exact --quiet")).isEqualTo("{\"string\":\"17\"}\n");
     }
 

@@ -20,7 +20,8 @@ final class EncodingOptions {
     @Option(
             names = "--message",
             paramLabel = "NAME",
-            description = "Protobuf message, such as shop.Order. Default: the first one in the schema.")
+            description =
+                    "Protobuf message, such as shop.Order. Default: the one that a value names, or else the first one.")
     private @Nullable String message;
 
     @Option(

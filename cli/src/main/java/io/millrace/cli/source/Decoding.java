@@ -48,7 +48,6 @@ public final class Decoding {
     private final ArrayDeque<ConsumerRecord> pending = new ArrayDeque<>();
     private Iterator<DecodedRecord> decoded = Collections.emptyIterator();
     private long failures;
-    private boolean hasMisleadingString;
 
     public Decoding(MillraceClient client, Terminal terminal, Mode mode) {
         this.client = client;
@@ -143,8 +142,7 @@ public final class Decoding {
         }
         String json = data.json();
         if (json != null) {
-            return printed(record, json, part.equals("value") ? data.typeName() : "")
-                    .getBytes(UTF_8);
+            return printed(json, part.equals("value") ? data.typeName() : "").getBytes(UTF_8);
         }
         if (mode == Mode.FOR_READING) {
             return (Legible.bytes(stored) + " (" + data.problem() + ")").getBytes(UTF_8);
@@ -161,21 +159,13 @@ public final class Decoding {
         return stored;
     }
 
-    private String printed(ConsumerRecord record, String json, String typeName) {
+    private String printed(String json, String typeName) {
         String text = mode == Mode.EXACT ? json : unquoted(json);
         if (mode == Mode.FOR_READING) {
             return typeName.isEmpty() || !terminal.outIsTerminal() ? text : text + " (" + typeName + ")";
         }
-        // Only a branch of a union is a string that has a type name.
-        if (!hasMisleadingString && !typeName.isEmpty() && !text.equals(json) && isJson(text)) {
-            hasMisleadingString = true;
-            terminal.err()
-                    .println(
-                            "millrace: warning: the value at offset " + record.offset() + " of "
-                                    + record.topicPartition()
-                                    + " is a string, but looks like another JSON value; to copy records, use 'consume --exact'");
-        }
-        return text;
+        // A string of a union keeps its quotes if it would otherwise be read as another branch.
+        return !typeName.isEmpty() && !text.equals(json) && isJson(text) ? json : text;
     }
 
     private static boolean isJson(String text) {
