@@ -1,6 +1,6 @@
 package io.millrace.client;
 
-/** Thrown by a {@link RecordHandler} or {@link QueueHandler} to fail a record permanently, without retries. */
+/** Thrown by a {@link RecordHandler} or {@link QueueHandler} to fail a record without its remaining attempts. */
 public final class PoisonException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

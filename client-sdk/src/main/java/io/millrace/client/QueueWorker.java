@@ -60,6 +60,11 @@ public final class QueueWorker implements AutoCloseable {
         closed.complete(null);
     }
 
+    /** Starts no further messages, and returns at once. */
+    void closeSoon() {
+        loop.drainSoon();
+    }
+
     void fail(Fault why) {
         loop.fail(why);
     }

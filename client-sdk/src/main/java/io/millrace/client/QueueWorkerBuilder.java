@@ -128,7 +128,7 @@ public final class QueueWorkerBuilder {
                 handlers,
                 name + "-queue");
         QueueWorker worker = new QueueWorker(loop);
-        client.resources().add(worker::close, worker.closed);
+        client.resources().addHandlers(worker::closeSoon, worker::close, worker.closed);
         loop.start();
         return worker;
     }

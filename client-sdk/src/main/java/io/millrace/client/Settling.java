@@ -39,7 +39,10 @@ record Settling(WorkQueue queue, PoisonPolicy policy) {
         }
         if (isSettled) {
             queue.finished(item);
-        } else {
+            return;
+        }
+        // A key that keeps failing would otherwise log a stack trace at each timed retry.
+        if (!item.wasParked()) {
             LOG.warn(
                     "Record in {} at offset {} failed {} times; its key is parked, and the committed offset"
                             + " will not advance past it",
@@ -47,8 +50,8 @@ record Settling(WorkQueue queue, PoisonPolicy policy) {
                     record.offset(),
                     item.failures(),
                     why);
-            queue.park(item, words(why));
         }
+        queue.park(item, words(why));
     }
 
     static String words(Throwable error) {

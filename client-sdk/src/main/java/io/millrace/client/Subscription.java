@@ -194,7 +194,8 @@ public final class Subscription implements AutoCloseable {
         closeSoon();
     }
 
-    private void closeSoon() {
+    /** Starts no further records, and returns at once. */
+    void closeSoon() {
         closing = true;
         queue.retire();
         intake.wakeup();

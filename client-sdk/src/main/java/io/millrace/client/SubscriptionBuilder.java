@@ -32,7 +32,7 @@ public final class SubscriptionBuilder {
     private boolean isByLag;
     private boolean leavesOnClose = true;
     private boolean isInPartitionOrder;
-    private Duration parkedRetry = Duration.ZERO;
+    private Duration parkedRetry = Duration.ofSeconds(30);
     private StartAt start = StartAt.start();
     private int workers = 1;
     private int maxInFlight = 1000;
@@ -179,7 +179,7 @@ public final class SubscriptionBuilder {
 
     /**
      * Retries each parked key after this time ({@code parked.retry.millis}). So the subscription
-     * recovers from an outage of any length. Default: 0, which waits for {@link Subscription#retry}.
+     * recovers from an outage of any length. With 0, a key waits for {@link Subscription#retry}. Default: 30 s.
      */
     public SubscriptionBuilder retryParkedAfter(Duration pause) {
         this.parkedRetry = Settings.within("parked.retry.millis", pause, Duration.ZERO, Duration.ofDays(1));
@@ -318,7 +318,7 @@ public final class SubscriptionBuilder {
         try {
             Subscription subscription = prepare(reader, work, afterwards);
             subscription.start();
-            client.resources().add(subscription::close, subscription.ended);
+            client.resources().addHandlers(subscription::closeSoon, subscription::close, subscription.ended);
             return subscription;
         } catch (RuntimeException e) {
             reader.close();
@@ -340,10 +340,10 @@ public final class SubscriptionBuilder {
         PoisonPolicy policy = skipsPoison ? PoisonPolicy.SKIP : PoisonPolicy.PARK;
         Runnable atEnd = afterwards;
         if (deadLetterTopic != null) {
-            Producer producer = client.newProducer();
-            policy = new DeadLetters(producer, deadLetterTopic);
+            DeadLetters letters = new DeadLetters(client, deadLetterTopic);
+            policy = letters;
             atEnd = () -> {
-                producer.close();
+                letters.close();
                 afterwards.run();
             };
         }

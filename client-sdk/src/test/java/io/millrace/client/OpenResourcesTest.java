@@ -1,12 +1,15 @@
 package io.millrace.client;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.v1.Placement;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -34,6 +37,21 @@ class OpenResourcesTest {
     private static WeakReference<?> close(AutoCloseable resource) throws Exception {
         resource.close();
         return new WeakReference<>(resource);
+    }
+
+    @Test
+    void allHandlersStopBeforeAnyIsAwaitedAndBeforeTheProducersClose() {
+        OpenResources resources = new OpenResources();
+        List<String> calls = new ArrayList<>();
+        for (String name : List.of("a", "b")) {
+            resources.addHandlers(
+                    () -> calls.add("stop " + name), () -> calls.add("close " + name), new CompletableFuture<>());
+        }
+        resources.add(() -> calls.add("close producer"), new CompletableFuture<>());
+
+        resources.close();
+
+        assertThat(calls).containsExactly("stop b", "stop a", "close b", "close a", "close producer");
     }
 
     @Test

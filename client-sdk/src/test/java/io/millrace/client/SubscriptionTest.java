@@ -6,8 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.error.ErrorCode;
+import io.millrace.record.BatchBuilder;
+import io.millrace.record.Compression;
 import io.millrace.record.LogRecord;
 import io.millrace.v1.Placement;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -248,6 +251,25 @@ class SubscriptionTest {
                     .contains("millrace-dead-attempts=2")
                     .anyMatch(header -> header.endsWith("never"));
         });
+    }
+
+    @Test
+    void aRecordWithoutATimestampBecomesADeadLetter() {
+        broker.topic("dead", 1, Placement.RANGES);
+        BatchBuilder builder = new BatchBuilder(0);
+        builder.append(-1, bytes("k"), bytes("bad"));
+        ByteBuffer batch = builder.build(Compression.NONE);
+        byte[] stored = new byte[batch.remaining()];
+        batch.get(stored);
+        broker.with("t", 0, partition -> partition.append(stored));
+
+        try (Subscription subscription = subscribe().deadLettersTo("dead").handle(record -> {
+            throw new PoisonException("bad");
+        })) {
+            await().until(() -> broker.records("dead", 0).size() == 1);
+            assertThat(subscription.parked()).isEmpty();
+        }
+        assertThat(lag()).isZero();
     }
 
     @Test

@@ -131,6 +131,7 @@ class TurnedTimeTest {
         try (Subscription subscription = client.subscribe(orders)
                 .attempts(4)
                 .backoff(Duration.ofHours(1), Duration.ofHours(10))
+                .retryParkedAfter(Duration.ZERO)
                 .handle(record -> {
                     attempts.add(millrace.clock().instant());
                     throw new IllegalStateException("the bank is closed");
@@ -142,6 +143,31 @@ class TurnedTimeTest {
             assertThat(subscription.parked())
                     .singleElement()
                     .satisfies(key -> assertThat(key.attempts()).isEqualTo(4));
+        }
+    }
+
+    @Test
+    void aParkedKeyResumesAfterAnOutage(Sandbox millrace, MillraceClient client) {
+        String orders = millrace.topic("orders");
+        Instant repaired = millrace.clock().instant().plusSeconds(20);
+        Queue<Long> tried = new ConcurrentLinkedQueue<>();
+        Queue<Long> handled = new ConcurrentLinkedQueue<>();
+        try (Subscription subscription = client.subscribe(orders).handle(record -> {
+            tried.add(record.offset());
+            if (millrace.clock().instant().isBefore(repaired)) {
+                throw new IllegalStateException("the database is down");
+            }
+            handled.add(record.offset());
+        })) {
+            send(client, orders, "an order");
+            await().until(() -> !tried.isEmpty());
+            millrace.clock().advance(Duration.ofSeconds(5));
+            assertThat(subscription.parked()).hasSize(1);
+
+            millrace.clock().advance(Duration.ofSeconds(30));
+
+            await().until(() -> handled.size() == 1);
+            assertThat(subscription.parked()).isEmpty();
         }
     }
 

@@ -12,6 +12,7 @@ public final class Item<R> {
     private final R record;
     int failures;
     long beganNanos;
+    boolean wasParked;
 
     Item(Lane<R> lane, long number, long offset, R record, int bytes) {
         this.lane = lane;
@@ -23,6 +24,11 @@ public final class Item<R> {
 
     public R record() {
         return record;
+    }
+
+    /** Returns whether this is a timed retry of a parked record. */
+    public boolean wasParked() {
+        return wasParked;
     }
 
     /** Returns how often the record has failed. */

@@ -328,6 +328,7 @@ public final class Lanes<R> {
         lane.poison = null;
         lane.behind.remove(0);
         lane.track.left--;
+        poison.wasParked = true;
         hold(poison);
     }
 

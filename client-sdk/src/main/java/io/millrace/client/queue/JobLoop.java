@@ -163,6 +163,12 @@ public final class JobLoop {
         thread.shutdown();
     }
 
+    /** Stops accepting messages and starts the drain timeout, ahead of {@link #drain}. Any thread; does not block. */
+    public void drainSoon() {
+        run(this::beginDrain);
+        var unused = drained.completeOnTimeout(false, settings.drainNanos(), TimeUnit.NANOSECONDS);
+    }
+
     /** Ends the worker with a fault, after it has returned its messages to the queue. Any thread; does not block. */
     public void fail(Fault why) {
         run(this::beginDrain);
