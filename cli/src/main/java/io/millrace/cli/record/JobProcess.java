@@ -12,6 +12,8 @@ import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +59,7 @@ final class JobProcess implements QueueHandler {
         }
         describe(message, builder.environment());
         byte @Nullable [] value = message.value();
-        Process process = builder.start();
+        Process process = start(builder);
         try {
             // Use a separate thread: a command that prints while it reads may fill the output pipe before it has read
             // all input.
@@ -78,6 +80,19 @@ final class JobProcess implements QueueHandler {
             process.descendants().forEach(ProcessHandle::destroy);
             process.destroy();
             throw e;
+        }
+    }
+
+    /** The system limits the size of the environment, so a failure names the variable that may have exceeded it. */
+    private static Process start(ProcessBuilder builder) throws FailedJobException {
+        try {
+            return builder.start();
+        } catch (IOException e) {
+            var largest = Collections.max(
+                    builder.environment().entrySet(),
+                    Comparator.comparingInt(each -> each.getValue().length()));
+            throw new FailedJobException("cannot start the command, whose largest environment variable is "
+                    + largest.getKey() + " with " + largest.getValue().length() + " characters: " + e.getMessage());
         }
     }
 
@@ -121,7 +136,7 @@ final class JobProcess implements QueueHandler {
         return text;
     }
 
-    /** Thrown if the exit code of the command reports a failure. */
+    /** Thrown if the command cannot start, or its exit code reports a failure. */
     static final class FailedJobException extends Exception {
         private static final long serialVersionUID = 1L;
 

@@ -70,6 +70,12 @@ class JobProcessTest {
     }
 
     @Test
+    void namesTheVariableThatIsTooLargeForTheSystem() {
+        assertThatThrownBy(() -> handle("true", "k".repeat(3_000_000), new byte[0]))
+                .hasMessageContaining("MILLRACE_KEY with 3000000 characters");
+    }
+
+    @Test
     void refusesToHandOverMangledText() {
         JobProcess ascii = new JobProcess("true", System.out, StandardCharsets.US_ASCII, null);
         byte[] key = "Zo\u00eb".getBytes(StandardCharsets.UTF_8);
