@@ -33,9 +33,9 @@ record VhostEndpoints(Core core, ToIntFunction<Caller> groupCount, LongSupplier 
         Namespace namespace = Namespace.ofVhost(request.name());
         String type = DefinitionFormat.defaultQueueType(request.json());
         boolean isNew = core.namespaces().createIfMissing(request.caller(), namespace);
-        // A type that cannot be stored is ignored, because earlier releases accepted any.
+        // A type that Millrace lacks is ignored, so that the virtual host is still created.
         if (DefinitionFormat.QUEUE_TYPES.contains(type)
-                && core.namespaces().policies().isAvailable()) {
+                ) {
             core.namespaces().policies().setDefaultQueueType(request.caller().in(namespace), type);
         }
         return ApiResponse.declared(isNew);

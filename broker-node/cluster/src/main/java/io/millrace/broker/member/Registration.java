@@ -143,7 +143,7 @@ final class Registration implements AutoCloseable {
         var unused = releases.run(); // Other members may have started since the last check.
         BrokerEntry before = metadata.image().brokers().get(entry.id());
         Peer old = before == null || before.incarnation() == entry.incarnation() ? null : before.peer();
-        // A leader of an earlier release does not check this.
+        // A new data directory must not replace a broker that still runs.
         new DuplicateCheck(peers).require(old, Objects.requireNonNull(entry.peer()));
         if (before == null) {
             beforeJoin.run();

@@ -13,7 +13,7 @@ public interface Reading {
     /** The size of the fields of a result without its batches. */
     int RESULT_BYTES = 64;
 
-    /** The response header with the size of a Fetch stream's first response. Older brokers do not send it. */
+    /** The response header with the size of a Fetch stream's first response. */
     Metadata.Key<String> RESPONSE_BYTES = Metadata.Key.of("millrace-response-bytes", Metadata.ASCII_STRING_MARSHALLER);
 
     /** The failure of a read whose first batch is larger than allowed. Nothing was read, and the reading has ended. */

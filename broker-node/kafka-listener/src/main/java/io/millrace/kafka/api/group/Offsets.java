@@ -26,7 +26,7 @@ final class Offsets {
                 : new StoredPosition(partition, offset, Math.max(NO_EPOCH, leaderEpoch), metadata);
     }
 
-    /** Marks a commit as a reset to the log start. Earlier releases read its leader epoch as unknown. */
+    /** Marks a commit as a reset to the log start. */
     static StoredPosition asReset(StoredPosition commit) {
         long marked = (long) Position.RESET_EPOCH + NO_EPOCH - commit.leaderEpoch();
         return commit.leaderEpoch() == EARLIEST || marked < Integer.MIN_VALUE
