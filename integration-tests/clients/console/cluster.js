@@ -4,7 +4,7 @@
 //   node cluster.js http://localhost:7071 /tmp/pictures
 
 import { createInterface } from 'node:readline';
-import { act, base64, buttonIn, call, go, inspect, inspectAll, onPage, row, until, withBrowser } from './support.js';
+import { base64, buttonIn, call, go, inspect, inspectAll, onPage, row, until, withBrowser } from './support.js';
 
 const DEAD_LETTERS = 5000;
 const responses = createInterface({ input: process.stdin })[Symbol.asyncIterator]();

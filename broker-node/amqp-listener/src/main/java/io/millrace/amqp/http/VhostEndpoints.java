@@ -34,8 +34,7 @@ record VhostEndpoints(Core core, ToIntFunction<Caller> groupCount, LongSupplier 
         String type = DefinitionFormat.defaultQueueType(request.json());
         boolean isNew = core.namespaces().createIfMissing(request.caller(), namespace);
         // A type that Millrace lacks is ignored, so that the virtual host is still created.
-        if (DefinitionFormat.QUEUE_TYPES.contains(type)
-                ) {
+        if (DefinitionFormat.QUEUE_TYPES.contains(type)) {
             core.namespaces().policies().setDefaultQueueType(request.caller().in(namespace), type);
         }
         return ApiResponse.declared(isNew);

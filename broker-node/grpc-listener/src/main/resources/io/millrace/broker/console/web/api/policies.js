@@ -8,5 +8,5 @@ import { fieldText } from './fields.js';
  */
 export const effectivePolicy = (target, options) => call('Policy.DescribeEffectivePolicy', target, options);
 
-/** @type {(effective: Api.DescribeEffectivePolicyResponse | undefined, key: string) => string | undefined} */
-export const effectiveText = (effective, key) => fieldText(effective?.values.find(({ field }) => field?.name === key)?.field);
+/** @type {(effective: Api.DescribeEffectivePolicyResponse, key: string) => string | undefined} */
+export const effectiveText = (effective, key) => fieldText(effective.values.find(({ field }) => field?.name === key)?.field);

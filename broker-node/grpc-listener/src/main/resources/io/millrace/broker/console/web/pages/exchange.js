@@ -127,7 +127,7 @@ export function exchangePage(name, signal) {
       described,
       ({ bindings, effective, unroutable }) => html`
       ${when(unroutable, unroutableNotice)}
-      ${when(effective, effectiveSection)}
+      ${effectiveSection(effective)}
       ${section('Test a route', test())}
       ${section('Bindings', bindingTable(bindings, name ? 'No bindings yet.' : 'This exchange routes to the queue whose name is the routing key.'))}`,
     )}`;

@@ -2,7 +2,6 @@
 import { addBinding } from '../actions/exchanges.js';
 import { editQueue } from '../actions/queues.js';
 import { call, ifAllowed } from '../api/client.js';
-import { fieldText, findField } from '../api/fields.js';
 import { effectiveText } from '../api/policies.js';
 import { poll } from '../api/poll.js';
 import { button } from '../components/dialog.js';
@@ -21,9 +20,7 @@ import { effectiveSection, ruleValue } from './policies.js';
  * @type {(queue: () => Queue, signal: AbortSignal) => View}
  */
 export function deadLetterTarget(queue, signal) {
-  const [exchange, routingKey] = ['dead-letter-exchange', 'dead-letter-routing-key'].map(
-    (key) => (queue().effective ? effectiveText(queue().effective, key) : fieldText(findField(queue().arguments, `x-${key}`))),
-  );
+  const [exchange, routingKey] = ['dead-letter-exchange', 'dead-letter-routing-key'].map((key) => effectiveText(queue().effective, key));
   const targets = poll(signal, 0, async (options) => {
     if (exchange === undefined) return [];
     if (routingKey !== undefined)
@@ -90,7 +87,7 @@ export const queueSettingsTab = (queue) => (name, signal) => {
         ]),
         nativeQueue ? button(editQueue(queue())) : quiet('Arguments are fixed. Change limits with a policy.'),
       )}
-      ${when(queue().effective, effectiveSection)}
+      ${effectiveSection(queue().effective)}
       ${section(
         'Bindings',
         loaded(bound, ({ bindings }) => bindingTable(bindings, 'Only the default exchange routes to this queue.')),
