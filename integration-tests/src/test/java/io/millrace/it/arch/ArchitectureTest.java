@@ -32,18 +32,23 @@ import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.controller.Controller;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.image.Formats.Capability;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.Timer;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Enforces the rules for packages of docs/internals/overview.md. A rule that fails names the class and the line. */
 @AnalyzeClasses(packages = "io.millrace", importOptions = ArchitectureTest.MainCode.class)
@@ -89,6 +94,15 @@ class ArchitectureTest {
 
     /** The classes that name the methods of calls between brokers. */
     private static final String ROUTER = ".*[.]metadata[.]routing[.](Router|Destination)";
+
+    /** The classes that decide what an entry of the metadata log changes. */
+    private static final String APPLY_PATH = ".*[.]broker[.]metadata[.].*(Changes|[.]ClusterImage|[.]OldEntries)";
+
+    /** The classes that store, show or raise the cluster's formats, or compare them with those of the build. */
+    private static final String FORMAT_READERS =
+            ".*[.](Apis|ClusterCalls|EntryDecision|Finalization|Host|MetadataCodec|MetadataReplica"
+                    + "|MetadataShard|MetadataSnapshot|PlanText|Registration|ReleaseCheck|RequiredFormats|Restores"
+                    + "|SingleBrokerBootstrap)";
 
     /** The parts of the core that act on behalf of callers. */
     private static final Set<String> SERVICES = Set.of(
@@ -590,6 +604,43 @@ class ArchitectureTest {
             }
         }
         assertThat(knowing).containsExactly("QueueConfig");
+    }
+
+    /** After a raise of {@code Formats.OLDEST}, this rule lists the checks to delete. */
+    @ArchTest
+    static void onlyTheMetadataLogChecksCapabilitiesThatEveryClusterHas(JavaClasses all) {
+        List<String> checks = all.get(Capability.class).getFields().stream()
+                .filter(field -> field.getModifiers().contains(JavaModifier.ENUM))
+                .filter(field -> Capability.valueOf(field.getName()).formats() <= Formats.OLDEST)
+                .flatMap(field -> field.getAccessesToSelf().stream())
+                .filter(access -> !access.getOriginOwner().isEquivalentTo(Capability.class))
+                .map(access -> access.getOriginOwner().getName())
+                .toList();
+        assertThat(checks).isNotEmpty().allMatch(name -> name.matches(APPLY_PATH));
+    }
+
+    @ArchTest
+    static final ArchRule writersAskForACapabilityInsteadOfTheFormats = noClasses()
+            .that()
+            .haveNameNotMatching(FORMAT_READERS)
+            .should()
+            .callMethod(ClusterImage.class, "formats")
+            .because("ClusterImage.has and ClusterImage.require take a Formats.Capability");
+
+    /** Numbers are not part of the imported classes, so this rule reads the sources. */
+    @ArchTest
+    static void onlyOneClassNamesTheNumbersOfFormats(JavaClasses unused) throws IOException {
+        Pattern number = Pattern.compile("[fF]ormats(\\(\\))? *([<>]=?|[=!]=) *[1-9]|(raise|set)Formats\\(\\d");
+        List<Path> naming = new ArrayList<>();
+        try (Stream<Path> files = Files.walk(Path.of("..", "broker-node"))) {
+            for (Path file : files.filter(one -> one.toString().matches(".*/src/main/.*[.]java"))
+                    .toList()) {
+                if (number.matcher(Files.readString(file)).find()) {
+                    naming.add(file);
+                }
+            }
+        }
+        assertThat(naming).isEmpty();
     }
 
     @ArchTest

@@ -34,7 +34,7 @@ public final class AppendTimes {
 
     /** How many times are kept. Appends that are joined get the latest of their times, so no time is too early. */
     public enum Precision {
-        /** Only the last time is kept, as formats 3 require. */
+        /** Only the last time is kept, as in the blocks of formats 3. */
         LAST(1, 1),
         COARSE(8, 8),
         /** Times are at most about a second late, unless they are in more than {@link #MAX_TIMES} intervals. */

@@ -8,7 +8,6 @@ import io.millrace.broker.access.Resource;
 import io.millrace.broker.coordinator.LeaderTerm;
 import io.millrace.broker.coordinator.Tenure;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.routing.CallPolicy;
 import io.millrace.broker.metadata.routing.CallTarget;
 import io.millrace.broker.metadata.routing.Destination;
@@ -99,11 +98,6 @@ public record ClassicGroups(
     public void check(Caller caller, Operation operation, String name) {
         groups.check(caller.qualify(name));
         caller.require(operation, Resource.group(name));
-    }
-
-    /** Returns whether all brokers know the stored form of these groups: see {@link Formats}. */
-    public boolean isAvailable() {
-        return partitions.image().formats() >= Formats.SECOND;
     }
 
     /**

@@ -218,8 +218,7 @@ public record KafkaCore(
         return new TopicSettings(
                 core.topics().configs(),
                 image().replication() / 2 + 1,
-                image().backups().current() != 0 || core.fetches().hasObjectStore(),
-                image().formats());
+                image().backups().current() != 0 || core.fetches().hasObjectStore());
     }
 
     static Uuid id(Topic topic) {

@@ -26,9 +26,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param majority of the replicas of a topic
  * @param hasObjectStore without one, the settings of tiered storage are only stored
- * @param formats the format version of the cluster
  */
-public record TopicSettings(TopicConfigs configs, int majority, boolean hasObjectStore, int formats) {
+public record TopicSettings(TopicConfigs configs, int majority, boolean hasObjectStore) {
     private SortedMap<String, KnownSetting> table() {
         return hasObjectStore ? KnownSetting.WITH_TIERS : KnownSetting.ALL;
     }
@@ -101,7 +100,7 @@ public record TopicSettings(TopicConfigs configs, int majority, boolean hasObjec
         SortedMap<String, Shown> shown = new TreeMap<>();
         TopicConfig defaults = configs.defaults();
         List<KnownSetting> all = new ArrayList<>(table().values());
-        for (TopicSetting own : TopicSetting.listed(formats)) {
+        for (TopicSetting own : TopicSetting.values()) {
             if (own.kafkaName() == null) {
                 all.add(new KnownSetting(own.key(), SettingType.STRING, value -> null, null, own, own.key()));
             }

@@ -3,7 +3,6 @@ package io.millrace.kafka.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicChanges;
@@ -28,7 +27,7 @@ class TopicSettingsTest {
     private static final int MAX_BATCH_BYTES = 16 << 20;
 
     private final TopicConfigs configs = new TopicConfigs(MAX_BATCH_BYTES, Retention.FOREVER);
-    private final TopicSettings settings = new TopicSettings(configs, 2, false, Formats.NEWEST);
+    private final TopicSettings settings = new TopicSettings(configs, 2, false);
 
     private static Topic topic(Map<String, String> set, Map<String, String> foreign) {
         return new Topic(
@@ -64,7 +63,7 @@ class TopicSettingsTest {
         "remote.storage.enable, true, backup, on"
     })
     void localRetentionIsInForceOnlyWithAnObjectStore(String name, String value, String ours, String inForce) {
-        TopicSettings tiered = new TopicSettings(configs, 2, true, Formats.NEWEST);
+        TopicSettings tiered = new TopicSettings(configs, 2, true);
         TopicChanges.Settings wanted = tiered.wanted(Map.of(name, value));
         Topic topic = topic(wanted.set(), wanted.foreign());
 

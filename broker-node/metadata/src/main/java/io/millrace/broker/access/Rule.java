@@ -34,8 +34,6 @@ public record Rule(
 
     private static final int MAX_SHOWN = 300;
     private static final Pattern ADDRESS = Pattern.compile("\\*|[0-9a-fA-F:.]{2,45}");
-    private static final Pattern PLAIN_SUBJECT = Pattern.compile("\\*|(user|role):" + User.PLAIN_NAME);
-    private static final Pattern PLAIN_NAME = Pattern.compile("[a-zA-Z0-9._-]{0,249}");
 
     private static final Comparator<Rule> ORDER = Comparator.comparing(Rule::namespace)
             .thenComparing(Rule::subject)
@@ -74,12 +72,6 @@ public record Rule(
 
     Rule withAddress(String other) {
         return new Rule(effect, subject, other, namespace, kind, name, isPrefix, operation);
-    }
-
-    /** Whether formats 2 can store this rule. */
-    public boolean fitsSecondFormats() {
-        return PLAIN_SUBJECT.matcher(subject).matches()
-                && PLAIN_NAME.matcher(name).matches();
     }
 
     /** Returns why such a rule must not be added; null: it may. */

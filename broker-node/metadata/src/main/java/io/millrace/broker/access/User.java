@@ -26,13 +26,13 @@ public record User(
         long certificatesSinceMillis,
         Namespace namespace,
         boolean isDisabled) {
-    /** The names that formats 2 can store, and those of users with a password. */
-    static final String PLAIN_NAME = "[A-Za-z0-9][A-Za-z0-9._@+=-]{0,127}";
 
     /** The limit of OpenID Connect for a subject. */
     static final int MAX_EXTERNAL_NAME = 255;
 
-    private static final Pattern PLAIN = Pattern.compile(PLAIN_NAME);
+    /** The names of users with a password. */
+    private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._@+=-]{0,127}");
+
     private static final Pattern PRINTABLE = Pattern.compile("[^\\p{Cc}\\p{Cs}\\p{Zl}\\p{Zp}]*");
     private static final int MAX_ROLES = 100;
 
@@ -78,13 +78,6 @@ public record User(
     /** Control characters could forge lines of a log. */
     static boolean isPrintable(String text) {
         return PRINTABLE.matcher(text).matches();
-    }
-
-    /** Whether formats 2 can store this user. */
-    public boolean fitsSecondFormats() {
-        return !isDisabled
-                && PLAIN.matcher(name).matches()
-                && roles.stream().allMatch(role -> PLAIN.matcher(role).matches());
     }
 
     /** Returns why there must not be such a user; null: it may be stored. */

@@ -78,7 +78,6 @@ final class PrincipalTest {
             Rule plain = rule(Rule.Effect.ALLOW, "user:ann").withAddress(address);
             Rule marked = marker.on(plain);
             assertThat(marked.address()).matches("[0-9a-fA-F:.]{2,45}");
-            assertThat(marked.fitsSecondFormats()).isTrue();
             assertThat(List.of("", "10.0.0.7", "2001:db8::7")).noneMatch(marked::isFor);
             assertThat(RuleMarker.unmarked(marked)).isEqualTo(plain);
             assertThat(ann(User.Method.PASSWORD, new Credential.Checked(), marked)

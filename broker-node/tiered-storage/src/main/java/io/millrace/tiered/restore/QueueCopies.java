@@ -48,7 +48,7 @@ record QueueCopies(ClusterImage image) {
                     : queue.withName(name).withSettings(queue.settings().keepingMessages());
             queues.put(restored.name(), restored);
         }
-        return topic.withQueues(queues).withQueueConfig(topic.queueConfig().keepingMessages(true));
+        return topic.withQueues(queues).withQueueConfig(topic.queueConfig().keepingMessages());
     }
 
     static String freeName(String name, Predicate<String> isTaken) {

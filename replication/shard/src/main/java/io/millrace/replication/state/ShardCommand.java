@@ -85,7 +85,7 @@ public sealed interface ShardCommand<R extends CommandResult> {
      *
      * @param epochBase leader epoch = base + Raft term; at least 0
      * @param firstOffset first offset of this element of the partition's chain
-     * @param modeVersion as {@link WriteState#version}; any but 0 needs formats 3
+     * @param modeVersion as {@link WriteState#version}
      */
     record NewPartition(PartitionId id, int epochBase, long firstOffset, WriteMode mode, long modeVersion) {
         /** Creates a partition that clients write. */
@@ -153,7 +153,7 @@ public sealed interface ShardCommand<R extends CommandResult> {
 
     record GroupChanged() implements CommandResult {}
 
-    /** Changes the named settings of a group. An empty value restores the default. Needs formats 3. */
+    /** Changes the named settings of a group. An empty value restores the default. */
     record PutGroupSettings(UUID group, Map<String, String> changes) implements ShardCommand<GroupChanged> {
         public PutGroupSettings {
             changes = Collections.unmodifiableMap(new TreeMap<>(changes));
@@ -489,7 +489,7 @@ public sealed interface ShardCommand<R extends CommandResult> {
 
     record LogFilled() implements CommandResult {}
 
-    /** Writes partitions and groups from the snapshots of a backup. Needs formats 3. */
+    /** Writes partitions and groups from the snapshots of a backup. */
     record RestoreRows(RestoreRowsCommand content) implements ShardCommand<RowsRestored> {
         /**
          * The number of all restored open transactions. No other transaction has it, so their markers fence no producer

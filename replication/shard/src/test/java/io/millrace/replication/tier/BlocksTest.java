@@ -48,6 +48,7 @@ import io.millrace.storage.Family;
 import io.millrace.storage.PackId;
 import io.millrace.storage.PartitionIndex;
 import io.millrace.storage.Rows;
+import io.millrace.storage.index.AppendTimes;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.testing.ManualTime;
 import java.io.IOException;
@@ -313,10 +314,18 @@ class BlocksTest {
     }
 
     @Test
-    void formats3GetNoEarlierTimes() {
+    void aBlockOfFormats3GetsNoEarlierTimes() {
         appendEvery(Duration.ofSeconds(1), 3);
-        commit(upload((rows, partition) ->
-                List.of(MemoryPacks.plans(rows, partition, ANY_SPAN).get(0).withoutEarlierTimes())));
+        commit(upload((rows, partition) -> {
+            BlockPlan plan = MemoryPacks.plans(rows, partition, ANY_SPAN).get(0);
+            return List.of(new BlockPlan(
+                    plan.id(),
+                    plan.extents(),
+                    plan.leaderEpoch(),
+                    plan.level(),
+                    plan.replaces(),
+                    AppendTimes.Precision.LAST));
+        }));
         assertThat(blocks().get(0).value()[0]).isEqualTo((byte) 3);
 
         append("k1");

@@ -16,6 +16,7 @@ import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.protocol.Faults;
 import io.millrace.replication.state.row.Slots;
 import java.util.Comparator;
 import java.util.List;
@@ -261,10 +262,22 @@ public record ClusterImage(
      * Checks that the cluster's formats have a capability.
      *
      * @param operation begins the message, such as "Adding partitions"
-     * @throws io.millrace.error.FaultException UNSUPPORTED_VERSION until the upgrade is finalized
+     * @throws io.millrace.error.FaultException UNSUPPORTED_VERSION until the upgrade is finalized;
+     *     SHARD_UNAVAILABLE while a starting broker loads the metadata
      */
     public void require(Formats.Capability capability, String operation) {
-        Formats.require(capability.formats(), this, operation);
+        if (has(capability)) {
+            return;
+        }
+        // A broker registers after it has raised the formats.
+        if (formats < Formats.OLDEST || brokers.isEmpty()) {
+            throw Faults.unavailable("cluster", "This broker does not have the cluster's metadata yet. Try again.");
+        }
+        throw Faults.failed(
+                ErrorCode.UNSUPPORTED_VERSION,
+                "cluster/" + clusterId,
+                operation + " needs formats " + capability.formats() + ", but the cluster still uses formats " + formats
+                        + ". After upgrading all brokers, run: millrace cluster finalize");
     }
 
     /** Makes brokers write newer formats from now on. This cannot be reverted. */

@@ -1,25 +1,13 @@
 package io.millrace.broker.metadata.image;
 
-import io.millrace.error.ErrorCode;
-import io.millrace.protocol.Faults;
-
 /**
- * The version number of all formats that one build writes and another one reads. These are entries of the logs, rows
- * and files, and commands between brokers. A release that changes any of them adds a number. It reads both formats. It
- * writes the new one only where {@link ClusterImage#formats} allows it, which is so once the upgrade is finalised.
- * Until then the previous release can be installed again.
+ * The version number of all formats that one build writes and another one reads: entries of the logs, rows, files, and
+ * commands between brokers. A release that changes any of them adds a number, and a {@link Capability} for each change.
+ * No other class names a number.
  */
 public final class Formats {
+    /** The formats of an empty log, and of data that names none. */
     public static final int FIRST = 1;
-
-    /** Adds the commands and rows that Kafka's protocol, users and rules need. */
-    public static final int SECOND = 2;
-
-    /** Adds commands and fields for queues, groups, topic settings and access control. */
-    public static final int THIRD = 3;
-
-    /** Adds commands and fields for backups and mirrors. */
-    public static final int FOURTH = 4;
 
     /** A broker raises older formats to these before it serves clients. */
     public static final int OLDEST = 4;
@@ -27,7 +15,11 @@ public final class Formats {
     /** The newest number that this build knows. */
     public static final int NEWEST = 5;
 
-    /** A change of what is stored, with the first formats that have it. Writers check it with {@link ClusterImage#has}. */
+    /**
+     * A change of what is stored, with the first formats that have it. Writers check it with {@link ClusterImage#has} or
+     * {@link ClusterImage#require}, so that the previous release can read everything until the upgrade is finalized. Those
+     * up to {@link #OLDEST} are checked only where the metadata log is applied, because old entries must keep their results.
+     */
     public enum Capability {
         /** A partition stores how late its records are, and the highest timestamp that it has deleted. */
         TIME_ORDER(5),
@@ -72,25 +64,4 @@ public final class Formats {
     }
 
     private Formats() {}
-
-    /**
-     * Checks that the cluster writes the formats that an operation needs.
-     *
-     * @param operation begins the message, such as "Adding partitions"
-     * @throws io.millrace.error.FaultException UNSUPPORTED_VERSION; SHARD_UNAVAILABLE while the formats are unknown, as after a start
-     */
-    public static void require(int needed, ClusterImage image, String operation) {
-        // The first broker registers after the formats of a new cluster are set.
-        if (image.formats() < needed && image.brokers().isEmpty()) {
-            throw Faults.unavailable("cluster", "This broker does not have the cluster's metadata yet. Try again.");
-        }
-        if (image.formats() < needed) {
-            throw Faults.failed(
-                    ErrorCode.UNSUPPORTED_VERSION,
-                    "cluster/" + image.clusterId(),
-                    operation + " needs formats " + needed + ", but the cluster still uses formats "
-                            + image.formats() + ". After upgrading all brokers, run: millrace cluster"
-                            + " finalize");
-        }
-    }
 }

@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -197,25 +196,6 @@ public enum TopicSetting {
     /** Whether a mirror takes the value from its source. Each cluster decides for itself what it backs up and offloads. */
     public boolean isMirrored() {
         return this != BACKUP && this != OFFLOAD && this != LOCAL_RETENTION_BYTES && this != LOCAL_RETENTION_MILLIS;
-    }
-
-    /** Returns the format version that a cluster needs to store this setting. */
-    public int formats() {
-        return switch (this) {
-            case OFFLOAD, SCHEMA_VALIDATION, SCHEMAS_OWNER -> Formats.FOURTH;
-            case BACKUP, LOCAL_RETENTION_BYTES, LOCAL_RETENTION_MILLIS -> Formats.THIRD;
-            default -> Formats.FIRST;
-        };
-    }
-
-    /**
-     * Returns the settings that the description of a topic shows. Scripts copy them to other topics, so a new setting is
-     * omitted until the cluster can store it. Those up to formats 3 are always shown, for compatibility.
-     */
-    public static List<TopicSetting> listed(int formats) {
-        return Stream.of(values())
-                .filter(setting -> setting.formats() <= Math.max(formats, Formats.THIRD))
-                .toList();
     }
 
     /** Returns null if the default is a setting of the broker. */

@@ -229,12 +229,8 @@ public record QueueConfig(Map<String, String> stored) {
         return new QueueConfig(kept);
     }
 
-    /**
-     * Returns a copy without limits, expiry, automatic deletion and dead-letter exchange.
-     *
-     * @param hasPolicies whether the cluster's formats allow policies, from which the queue is then exempt
-     */
-    public QueueConfig keepingMessages(boolean hasPolicies) {
+    /** Returns a copy without limits, expiry, automatic deletion, dead-letter exchange and policies. */
+    public QueueConfig keepingMessages() {
         Map<String, String> kept =
                 new HashMap<>(withoutClients().withoutPolicies().withFormerRoute(null, null).stored);
         kept.remove(AUTO_DELETE);
@@ -245,6 +241,6 @@ public record QueueConfig(Map<String, String> stored) {
             kept.put(KEEPS_DEAD, "true");
         }
         QueueConfig copy = new QueueConfig(kept);
-        return hasPolicies && isDeclared() ? copy.exemptFromPolicies() : copy;
+        return isDeclared() ? copy.exemptFromPolicies() : copy;
     }
 }

@@ -50,7 +50,7 @@ public final class MetadataCodec {
                 .setVersion(image.version())
                 .setNextProducerId(image.nextProducerId())
                 .setRecoveredMillis(image.recoveredMillis());
-        if (image.formats() != Formats.FIRST) { // otherwise the field would be unknown to a broker of the first formats
+        if (image.formats() != Formats.FIRST) { // Rows of the first formats do not have the field.
             row.setFormats(image.formats());
         }
         if (!image.layout().equals(Layout.INITIAL)) {

@@ -6,7 +6,6 @@ import io.millrace.broker.access.Resource;
 import io.millrace.broker.cluster.LeaderTable.Leader;
 import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.Namespace;
@@ -78,13 +77,6 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
             throw Faults.unavailable(resource, "This broker's metadata may be out of date. Try again.");
         }
         return images.get();
-    }
-
-    /** As {@link Formats#require}. The fault is retriable while this broker may have old metadata. */
-    public void requireFormats(int needed, String operation) {
-        if (images.get().formats() < needed) {
-            Formats.require(needed, currentImage("cluster"), operation);
-        }
     }
 
     /** Returns a topic that is LIVE. It needs current metadata after a start, when the image may lack partitions. */

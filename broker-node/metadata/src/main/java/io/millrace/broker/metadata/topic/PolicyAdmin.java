@@ -5,7 +5,6 @@ import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.PolicyChanges;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.policy.PolicyKey;
@@ -37,11 +36,6 @@ public record PolicyAdmin(MetadataShard metadata) {
      * @param changed the topics whose queues would get other policies, as they would then be
      */
     public record Preview(ClusterImage before, List<Topic> changed) {}
-
-    /** Whether the cluster can store policies. It cannot until an upgrade is finalized. */
-    public boolean isAvailable() {
-        return metadata.image().formats() >= Formats.FOURTH;
-    }
 
     /** Returns the policies whose possible targets the caller may all describe, by kind and name. */
     public List<PolicyDefinition> list(Caller caller) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
+import io.millrace.broker.metadata.image.Formats.Capability;
 import io.millrace.broker.metadata.replica.MetadataCodec;
 import io.millrace.broker.metadata.replica.MetadataRows;
 import io.millrace.broker.name.Namespace;
@@ -82,23 +83,24 @@ public final class ClusterImageTest {
     }
 
     @Test
-    void theFormatsAreUnknownUntilABrokerHasRegistered() {
-        for (ClusterImage image : List.of(ClusterImage.EMPTY, formed(1))) {
+    void aMissingCapabilityIsRetriableUntilTheMetadataIsLoaded() {
+        for (ClusterImage image :
+                List.of(ClusterImage.EMPTY, registered(), changed(formed(1).raiseFormats(Formats.OLDEST)))) {
             assertThatExceptionOfType(FaultException.class)
-                    .isThrownBy(() -> Formats.require(Formats.THIRD, image, "A transaction"))
+                    .isThrownBy(() -> image.require(Capability.TIME_ORDER, "A feature"))
                     .matches(refused -> refused.fault().code().isRetryable());
         }
     }
 
     @Test
     void whatNeedsNewerFormatsNamesTheCommandThatAllowsThem() {
-        ClusterImage image = registered();
+        ClusterImage image = changed(registered().raiseFormats(Formats.OLDEST));
         assertThatExceptionOfType(FaultException.class)
-                .isThrownBy(() -> Formats.require(Formats.SECOND, image, "Adding partitions"))
-                .withMessageContaining("Adding partitions needs formats 2")
+                .isThrownBy(() -> image.require(Capability.TIME_ORDER, "A feature"))
+                .withMessageContaining("A feature needs formats 5")
                 .withMessageContaining("millrace cluster finalize")
                 .satisfies(refused -> assertThat(refused.fault().code()).isEqualTo(ErrorCode.UNSUPPORTED_VERSION));
-        Formats.require(Formats.SECOND, changed(image.raiseFormats(Formats.SECOND)), "Adding partitions");
+        changed(image.raiseFormats(Formats.NEWEST)).require(Capability.TIME_ORDER, "A feature");
     }
 
     @Test

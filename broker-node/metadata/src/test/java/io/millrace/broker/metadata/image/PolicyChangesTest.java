@@ -152,7 +152,7 @@ final class PolicyChangesTest {
         assertThat(QueuePolicy.of(shared, other).settings()).isEqualTo(other.settings());
         assertThat(QueuePolicy.of(shared, entry("q")).maxLength()).isEqualTo(5);
 
-        Topic copy = topic("q").withQueueConfig(topic("q").queueConfig().keepingMessages(true));
+        Topic copy = topic("q").withQueueConfig(topic("q").queueConfig().keepingMessages());
         QueuePolicy ofCopy = QueuePolicy.of(PolicyChanges.applied(copy, image.policies(SHOP)), entry("q"));
         assertThat(ofCopy.maxLength()).isNegative();
         assertThat(ofCopy.keepsDeadMessages()).isTrue();

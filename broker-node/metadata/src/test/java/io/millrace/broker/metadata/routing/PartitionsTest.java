@@ -7,7 +7,6 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImageTest;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.TopicChanges;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
@@ -47,19 +46,6 @@ class PartitionsTest {
         assertThat(refusal(() -> partitions.topic(Caller.BROKER, "t"))).isEqualTo(ErrorCode.UNKNOWN_TOPIC);
         assertThat(refusal(() -> partitions.anyTopic(Caller.BROKER, "t"))).isEqualTo(ErrorCode.UNKNOWN_TOPIC);
         assertThat(partitions.currentImage("group/g")).isSameAs(FORMED);
-    }
-
-    @Test
-    void oldFormatsAreFinalOnlyInCurrentMetadata() {
-        AtomicReference<Leadership> metadata = new AtomicReference<>(new Leadership(3, Role.ELECTED, "b1-1"));
-        Partitions partitions =
-                new Partitions(ClusterImageTest::registered, shard -> null, Routes.alone(1, shard -> metadata.get()));
-        ThrowingCallable transaction = () -> partitions.requireFormats(Formats.THIRD, "A transaction");
-        assertThat(refusal(transaction)).isEqualTo(ErrorCode.SHARD_UNAVAILABLE);
-        partitions.requireFormats(Formats.FIRST, "A write");
-
-        metadata.set(new Leadership(3, Role.LEADING, "b1-1"));
-        assertThat(refusal(transaction)).isEqualTo(ErrorCode.UNSUPPORTED_VERSION);
     }
 
     @Test

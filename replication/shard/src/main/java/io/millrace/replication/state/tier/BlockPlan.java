@@ -46,11 +46,6 @@ public record BlockPlan(
         return new BlockPlan(id, extents.subList(from, to), leaderEpoch, level, replaces, precision);
     }
 
-    /** Returns the plan for a cluster with formats 3, whose blocks have only the time of their last append. */
-    public BlockPlan withoutEarlierTimes() {
-        return new BlockPlan(id, extents, leaderEpoch, level, replaces, AppendTimes.Precision.LAST);
-    }
-
     public long baseOffset() {
         return extents.get(0).baseOffset();
     }
