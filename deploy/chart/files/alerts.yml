@@ -126,6 +126,15 @@ groups:
           summary: 'Queue {{ $labels.queue }} has new dead messages.'
           description: 'The number of dead messages grew by {{ $value | humanize }} in the last 15 minutes.'
           runbook: docs/operate/runbook.md#millracequeuegivesup
+      - alert: MillraceQueueHoldsRecords
+        expr: 'max by (job, namespace, service, cluster, millrace_namespace, queue) (millrace_queue_held_seconds) > 0'
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Queue {{ $labels.queue }} holds back the retention or compaction of its topic.'
+          description: 'Its oldest unfinished or dead message was written {{ $value | humanizeDuration }} ago, and the topic keeps all later records.'
+          runbook: docs/operate/runbook.md#millracequeueholdsrecords
       - alert: MillraceOverloaded
         expr: 'min_over_time(millrace_inflight_waiting[5m]) > 0'
         for: 10m

@@ -32,7 +32,7 @@ public record PartitionDescription(
      *
      * @param oldest the append time of the first readable record; null if there is none or it is unknown
      * @param expires when that record expires by age; null if never
-     * @param pins the groups for which expired records are retained, highest lag first
+     * @param pins the groups and queues for which expired records are retained, highest lag first
      */
     public record Retention(
             @Nullable Instant oldest, @Nullable Instant expires, List<Pin> pins) {
@@ -42,10 +42,16 @@ public record PartitionDescription(
     }
 
     /**
-     * A group for which expired records are retained.
+     * A group or work queue for which expired records are retained.
      *
      * @param groupId see {@link GroupSummary#id}
-     * @param offset the group's first unread offset
+     * @param offset the group's first unread offset, or that of the queue's oldest unfinished or dead message
+     * @param queue the name of the queue; empty for a group
      */
-    public record Pin(String groupId, long offset) {}
+    public record Pin(String groupId, long offset, String queue) {
+        /** Creates the pin of a group. */
+        public Pin(String groupId, long offset) {
+            this(groupId, offset, "");
+        }
+    }
 }

@@ -19,6 +19,7 @@ import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.transport.BrokerAddress;
 import io.millrace.client.transport.Unary;
 import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.management.ChangeImpact;
 import io.millrace.v1.AlterQueueRequest;
@@ -96,7 +97,7 @@ public final class Queues {
                 brokers.call(Unary.of(getCreateQueueMethod()), request.build()).getQueue());
     }
 
-    /** Creates the queue unless it exists. An existing queue is not changed. */
+    /** Creates the queue unless it exists. An existing queue is not changed; if it reads another topic, the call fails with QUEUE_ALREADY_EXISTS. */
     public QueueSummary createIfAbsent(String queue, String topic, boolean fromStart, QueueSettings settings) {
         try {
             return create(queue, topic, fromStart, settings);
@@ -104,7 +105,13 @@ public final class Queues {
             if (e.code() != ErrorCode.QUEUE_ALREADY_EXISTS) {
                 throw e;
             }
-            return describe(queue).queue();
+            QueueSummary existing = describe(queue).queue();
+            if (!existing.topic().equals(topic)) {
+                String message = "Queue " + queue + " exists, but reads topic " + existing.topic() + " instead of "
+                        + topic + ". Choose another name, or delete that queue.";
+                throw new InvalidRequestException(Fault.of(e.code(), e.resource(), message), e);
+            }
+            return existing;
         }
     }
 

@@ -85,7 +85,7 @@ final class Wire {
                         instant(each.getRetention().getExpiresMillis()),
                         each.getRetention().getPinsList().stream()
                                 .map(pin -> new PartitionDescription.Pin(
-                                        StatusTranslator.hex(pin.getGroupId()), pin.getOffset()))
+                                        StatusTranslator.hex(pin.getGroupId()), pin.getOffset(), pin.getQueue()))
                                 .toList()),
                 each.getOffloadedBytes());
     }

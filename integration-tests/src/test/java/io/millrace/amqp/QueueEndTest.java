@@ -21,6 +21,7 @@ import io.millrace.client.Queues;
 import io.millrace.client.Restore;
 import io.millrace.it.backup.BackupSteps;
 import io.millrace.management.PolicyDefinition;
+import io.millrace.management.UnroutableCount;
 import io.millrace.testing.FullStage;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -176,6 +177,55 @@ final class QueueEndTest {
             rig.publishAndReject(3);
             rig.channel.queueDelete(name);
             assertThat(rig.hold(rig.dead, 3)).hasSize(3);
+        }
+    }
+
+    @Test
+    void aQueueWithADeadLetterExchangeGetsNoDeadLetterTopic(@Shared TestBroker broker, @UniqueName String name)
+            throws Exception {
+        try (DeadLetterFixture rig = new DeadLetterFixture(broker, name)) {
+            Queues queues = rig.client.queues();
+            queues.createWithTopic(rig.dead, rig.dead, QueueSettings.DEFAULT);
+            rig.declare(false, false, Map.of());
+            QueueSettings both = queues.describe(name).queue().settings().withDeadLetterTopic(rig.dead);
+            assertThatThrownBy(() -> queues.alter(name, both)).hasMessageContaining("cannot have a dead-letter topic");
+        }
+    }
+
+    @Test
+    void aDeadLetterTopicPrecedesTheExchangeOfALaterPolicy(@Shared TestBroker broker, @UniqueName String name)
+            throws Exception {
+        try (DeadLetterFixture rig = new DeadLetterFixture(broker, name)) {
+            Queues queues = rig.client.queues();
+            queues.createWithTopic(rig.dead, rig.dead, QueueSettings.DEFAULT);
+            rig.channel.queueDeclare(name, true, false, false, null);
+            queues.alter(name, queues.describe(name).queue().settings().withDeadLetterTopic(rig.dead));
+            setPolicy(broker, name, Map.of("dead-letter-exchange", "absent-" + name));
+            rig.publishAndReject(300);
+            assertThat(rig.hold(rig.dead, 300)).hasSize(300);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"unbound", "absent", "full"})
+    void aLetterThatNoQueueAcceptsIsCounted(String target, @Shared TestBroker broker, @UniqueName String name)
+            throws Exception {
+        try (DeadLetterFixture rig = new DeadLetterFixture(broker, name)) {
+            if (target.equals("absent")) {
+                rig.channel.exchangeDelete(rig.dead);
+            } else if (target.equals("full")) {
+                rig.channel.queueDeclare(
+                        rig.dead, true, false, false, Map.of("x-max-length", 0, "x-overflow", "reject-publish"));
+                rig.channel.queueBind(rig.dead, rig.dead, "");
+            }
+            rig.declare(false, false, Map.of());
+            rig.publishAndReject(3);
+            await().atMost(PATIENCE)
+                    .untilAsserted(
+                            () -> assertThat(rig.client.exchanges().unroutable().exchanges())
+                                    .filteredOn(count -> count.exchange().equals(rig.dead))
+                                    .map(UnroutableCount::messages)
+                                    .containsExactly(3L));
         }
     }
 

@@ -15,6 +15,7 @@ import io.millrace.client.PoisonException;
 import io.millrace.client.Positions;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
+import io.millrace.client.QueueSettings;
 import io.millrace.client.StartAt;
 import io.millrace.client.Subscription;
 import io.millrace.client.TopicPartition;
@@ -296,6 +297,19 @@ class LiveCommandsTest {
                         "keeps        records for 1 min 00 s; for records that a group has not consumed, up to 1.00 MB per partition")
                 .contains("partition 0: expired records are kept for group " + billing
                         + ", which has read up to offset 0");
+    }
+
+    @Test
+    void namesAQueueThatHoldsBackRetention(@TempDir Path data) {
+        String queue = millrace.name("forgotten");
+        client.queues().create(queue, orders, true, QueueSettings.DEFAULT);
+        client.admin().alterTopicConfig(orders, Map.of("retention.millis", "60000"), Set.of());
+        millrace.clock().advance(Duration.ofMinutes(2));
+        assertThat(run(fake.plain(), "topic", "describe", orders)).isZero();
+        assertThat(fake.out()).contains("partition 0: expired records are kept for queue " + queue);
+        assertThat(run(fake.at(System::nanoTime), "doctor", "--data", data.toString()))
+                .isIn(0, 1);
+        assertThat(fake.out()).contains("queue " + queue + " holds back the retention or compaction of its topic");
     }
 
     @Test

@@ -7,6 +7,7 @@ package io.millrace.management;
  * @param delivered includes redeliveries
  * @param dead the dead and expired messages that the queue keeps
  * @param oldestMillis the age of the oldest unfinished message; 0 if none is ready or unacked
+ * @param heldMillis the age of the oldest message for which the topic's retention or compaction waits; 0: none
  */
 public record QueueStatistics(
         int leader,
@@ -18,9 +19,25 @@ public record QueueStatistics(
         Rate redelivered,
         Rate acked,
         long dead,
-        long oldestMillis) {
+        long oldestMillis,
+        long heldMillis) {
     public static final QueueStatistics ZERO =
             new QueueStatistics(0, 0, 0, 0, Rate.ZERO, Rate.ZERO, Rate.ZERO, Rate.ZERO, 0, 0);
+
+    /** Creates the statistics of a queue that holds back neither retention nor compaction. */
+    public QueueStatistics(
+            int leader,
+            long ready,
+            long unacked,
+            int consumers,
+            Rate published,
+            Rate delivered,
+            Rate redelivered,
+            Rate acked,
+            long dead,
+            long oldestMillis) {
+        this(leader, ready, unacked, consumers, published, delivered, redelivered, acked, dead, oldestMillis, 0);
+    }
 
     /** Returns the sum of two queues, with the leader of this one. */
     public QueueStatistics plus(QueueStatistics other) {
@@ -34,7 +51,8 @@ public record QueueStatistics(
                 redelivered.plus(other.redelivered),
                 acked.plus(other.acked),
                 dead + other.dead,
-                Math.max(oldestMillis, other.oldestMillis));
+                Math.max(oldestMillis, other.oldestMillis),
+                Math.max(heldMillis, other.heldMillis));
     }
 
     /** A counter of messages or bytes, and how fast it has recently grown. */

@@ -394,6 +394,19 @@ class QueueTest {
     }
 
     @Test
+    void aQueueOnAnotherTopicDoesNotCountAsPresent(Sandbox millrace, MillraceClient client) {
+        String topic = millrace.topic("jobs", 1);
+        String other = millrace.topic("other", 1);
+        String queue = millrace.name("work");
+        client.queues().create(queue, topic, true, FAST);
+        assertThat(client.queues().createIfAbsent(queue, topic, true, FAST).topic())
+                .isEqualTo(topic);
+        assertThatThrownBy(() -> client.queues().createIfAbsent(queue, other, true, FAST))
+                .isInstanceOf(InvalidRequestException.class)
+                .hasMessageContaining(topic);
+    }
+
+    @Test
     void deadMessagesGoToATopicOfTheirOwnWithTheirHistory(Sandbox millrace, MillraceClient client) {
         String topic = millrace.topic("jobs", 2);
         String letters = millrace.topic("dead", 1);

@@ -55,11 +55,11 @@ public final class AmqpListener implements AutoCloseable {
         loops = new MultiThreadIoEventLoopGroup(config.machine().listenerThreads(), NioIoHandler.newFactory());
         operations = new QueueOperations(core, context);
         queues = new AmqpQueues(core, config, operations, context);
-        publisher = new Publisher(core, operations, loops, context.time(), context);
+        unroutable = new UnroutableMeter(core.management().survey(), context.time());
+        publisher = new Publisher(core, operations, unroutable, loops, context.time(), context);
         exchanges = new ExchangesByVhost(core, queues, context.calls());
         maintenance = new QueueMaintenance(core, queues, exchanges, operations, publisher, context);
         core.queues().dispatch().listen(maintenance);
-        unroutable = new UnroutableMeter(core.management().survey(), context.time());
         Services services = new Services(
                 queues,
                 exchanges,
@@ -122,7 +122,9 @@ public final class AmqpListener implements AutoCloseable {
                         server::lateAcks);
         context.metrics()
                 .counter(
-                        "millrace.amqp.unroutable", "Published AMQP messages that reached no queue", unroutable::total);
+                        "millrace.amqp.unroutable",
+                        "Published AMQP messages and dropped dead letters that reached no queue",
+                        unroutable::total);
         return ports.all();
     }
 

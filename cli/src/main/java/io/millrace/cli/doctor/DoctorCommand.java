@@ -38,7 +38,7 @@ import picocli.CommandLine.Option;
         name = "doctor",
         header = "Check this machine and the cluster for problems, and suggest fixes.",
         description = "Checks the Java version, the open file limit, the ports, free disk space, fsync"
-                + " latency, the local broker's certificates, the cluster's security, seeds and settings, storage quotas, backups and mirrors."
+                + " latency, the local broker's certificates, the cluster's security, seeds and settings, storage quotas, queues, backups and mirrors."
                 + " Also checks the version, clock and object store of each broker, and whether its gRPC and Kafka addresses"
                 + " are reachable from this machine.",
         footer = {
@@ -113,6 +113,7 @@ public final class DoctorCommand extends TerminalCommand {
         Optional<BalanceReport> balance;
         Optional<Finding> joinOnly;
         List<Finding> quotas;
+        List<Finding> queues;
         Optional<Backups.Status> backups;
         List<Finding> mirrors;
         try (MillraceClient client = connection.open(terminal, PATIENCE)) {
@@ -120,6 +121,7 @@ public final class DoctorCommand extends TerminalCommand {
             balance = BalanceReport.query(client);
             joinOnly = JoinOnly.look(client, cluster);
             quotas = StorageQuotas.look(client);
+            queues = HoldingQueues.look(client);
             backups = BackupHealth.query(client);
             mirrors = MirrorHealth.check(client);
         } catch (MillraceException e) {
@@ -156,6 +158,7 @@ public final class DoctorCommand extends TerminalCommand {
                 .map(DoctorCommand::exclusions)
                 .ifPresent(findings::add);
         findings.addAll(quotas);
+        findings.addAll(queues);
         backups.ifPresent(status -> {
             findings.add(BackupHealth.judge(status));
             findings.addAll(testStore(looks));

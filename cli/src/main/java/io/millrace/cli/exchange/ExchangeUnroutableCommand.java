@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "unroutable",
-        header = "Count the published messages that reached no queue.",
+        header = "Count the published messages and dead letters that reached no queue.",
         description = "Each broker counts from its start. Exits with 4 if a broker does not respond.",
         footer = {"", "Example:", "  millrace exchange unroutable"})
 final class ExchangeUnroutableCommand extends ListingCommand {

@@ -151,8 +151,11 @@ final class TopicDescribeCommand extends ListingCommand {
         print(table);
         for (PartitionDescription partition : topic.partitions()) {
             for (PartitionDescription.Pin pin : partition.retention().pins()) {
-                print("partition " + partition.partition() + ": expired records are kept for group "
-                        + groups.getOrDefault(pin.groupId(), pin.groupId()) + ", which has read up to offset "
+                print("partition " + partition.partition() + ": expired records are kept for "
+                        + (pin.queue().isEmpty()
+                                ? "group " + groups.getOrDefault(pin.groupId(), pin.groupId())
+                                        + ", which has read up to offset "
+                                : "queue " + pin.queue() + ", whose oldest unfinished or dead message is at offset ")
                         + Figures.count(pin.offset()));
             }
         }

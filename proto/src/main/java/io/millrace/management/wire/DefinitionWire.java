@@ -60,6 +60,7 @@ public final class DefinitionWire {
                 .setReady(statistics.ready())
                 .setDead(statistics.dead())
                 .setOldestMillis(statistics.oldestMillis())
+                .setHeldMillis(statistics.heldMillis())
                 .setUnacked(statistics.unacked())
                 .setConsumers(statistics.consumers())
                 .setPublished(encode(statistics.published()))
@@ -139,7 +140,8 @@ public final class DefinitionWire {
                 decode(wire.getRedelivered()),
                 decode(wire.getAcked()),
                 wire.getDead(),
-                wire.getOldestMillis());
+                wire.getOldestMillis(),
+                wire.getHeldMillis());
     }
 
     static QueueStatistics.Rate decode(MessageRate wire) {

@@ -140,6 +140,7 @@ class ErasureTest {
                     stored.source(),
                     stored.offloaded(),
                     stored.extents(),
+                    stored.starts(),
                     stored.serving(),
                     stored.repairing(),
                     (command, batches, timeout) -> {

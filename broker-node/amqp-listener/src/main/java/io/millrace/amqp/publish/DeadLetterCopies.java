@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Publishes the dead letters of one queue, and charges them to its namespace. A message that leads to no queue, or that a
- * full queue refuses, is dropped unless its {@link DeadLetterRoute} keeps it. A message that {@link DeadLetterRights} refuses,
+ * full queue refuses, is dropped and counted unless its {@link DeadLetterRoute} keeps it. A message that {@link DeadLetterRights} refuses,
  * or whose properties are malformed, always stays. Called by one thread at a time.
  */
 final class DeadLetterCopies {
@@ -73,6 +73,9 @@ final class DeadLetterCopies {
             return Sent.malformed();
         }
         if (letter.targets().isEmpty()) {
+            if (!route.keepsLetters()) {
+                publisher.dropped(queue, letter);
+            }
             return Sent.nothing(!route.keepsLetters());
         }
         Set<UUID> served = copiedTo.getOrDefault(row.offset(), Set.of());
@@ -102,7 +105,13 @@ final class DeadLetterCopies {
             });
             all = all.thenCombine(done, Boolean::logicalAnd);
         }
-        return new Sent(bytes * targets.size(), all, false);
+        CompletableFuture<Boolean> counted = all.thenApply(isDone -> {
+            if (isDone && !copiedTo.containsKey(row.offset())) {
+                publisher.dropped(queue, letter);
+            }
+            return isDone;
+        });
+        return new Sent(bytes * targets.size(), counted, false);
     }
 
     /** Notes that the queue no longer has these messages. */

@@ -12,6 +12,7 @@ import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Lane;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.frontend.FrontEndContext;
+import io.millrace.broker.manage.UnroutableMeter;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicConfig;
 import io.millrace.broker.metadata.routing.Partitions;
@@ -39,6 +40,7 @@ import org.jspecify.annotations.Nullable;
 public final class Publisher {
     private final Core core;
     private final QueueOperations operations;
+    private final UnroutableMeter unroutable;
     private final EventLoopGroup loops;
     private final Executor calls;
     private final InstantSource clock;
@@ -61,10 +63,16 @@ public final class Publisher {
     private final Map<UUID, AmqpQueue> expiring = new ConcurrentHashMap<>();
 
     public Publisher(
-            Core core, QueueOperations operations, EventLoopGroup loops, InstantSource clock, FrontEndContext context) {
+            Core core,
+            QueueOperations operations,
+            UnroutableMeter unroutable,
+            EventLoopGroup loops,
+            InstantSource clock,
+            FrontEndContext context) {
         this.core = core;
         this.batchMemory = new Admission(core.admission().limitBytes(Lane.APPEND), 0, Duration.ZERO);
         this.operations = operations;
+        this.unroutable = unroutable;
         this.loops = loops;
         this.calls = context.calls();
         this.indexes = new LazyIndexes(core.metadata(), calls);
@@ -90,6 +98,15 @@ public final class Publisher {
 
     DeadLetterRights letterRights() {
         return letterRights;
+    }
+
+    /** Counts a dead letter that no queue has accepted, and that its source does not keep. */
+    void dropped(AmqpQueue source, Envelope letter) {
+        unroutable.addDeadLetter(
+                source.topic(),
+                source.entry().sourceName(),
+                letter.head().exchange(),
+                letter.head().routingKey());
     }
 
     public ReplyRoutes replies() {
@@ -176,6 +193,9 @@ public final class Publisher {
                         .charge(((long) message.properties().length + message.body().length) * (letter.copies() - 1));
                 publish(letter, message.body(), refusers, failure -> stored.accept(failure == null ? fault : failure));
             } else {
+                if (letter != null) {
+                    dropped(queue, letter);
+                }
                 stored.accept(fault);
             }
         };

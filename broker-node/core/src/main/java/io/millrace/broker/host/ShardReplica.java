@@ -82,6 +82,7 @@ final class ShardReplica implements AutoCloseable {
                 ? null
                 : new Shard(id, log, index, settings.shard(), settings.time(), settings.nanos(), listener);
         if (shard != null) {
+            shard.starts().holdFor(settings.workQueues());
             shard.starts().limitBy(settings.retention());
             shard.blockLoader().readFrom(settings::blocks);
         }

@@ -115,7 +115,8 @@ public final class QueueMeter {
                 sum.redelivered(),
                 sum.acked(),
                 sum.dead(),
-                sum.oldestMillis());
+                sum.oldestMillis(),
+                sum.heldMillis());
     }
 
     private Stream<Named> find(Namespace namespace, List<String> names) {
@@ -200,6 +201,7 @@ public final class QueueMeter {
         for (Place place : ledHere(queue.topic())) {
             RowCounts rows = new RowCounts(place, queue.queue().id());
             all.setDead(all.getDead() + rows.dead());
+            all.setHeldMillis(Math.max(all.getHeldMillis(), rows.heldMillis()));
             if (all.getReady() + all.getUnacked() > 0) {
                 all.setOldestMillis(Math.max(all.getOldestMillis(), rows.oldestMillis()));
             }

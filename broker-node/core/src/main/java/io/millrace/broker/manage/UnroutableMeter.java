@@ -4,6 +4,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.internal.v1.PeerServiceGrpc;
@@ -17,17 +18,26 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Counts the published messages that reach no queue, by exchange, and sums the counts of all brokers. Thread safe. */
+/** Counts the published messages and dead letters that reach no queue, by exchange, and sums the counts of all brokers. Thread safe. */
 public final class UnroutableMeter {
+    private static final Logger LOG = LoggerFactory.getLogger(UnroutableMeter.class);
+
     /** A broker reports the exchanges with the newest such messages. */
     private static final int MAX_REPORTED = 1_000;
 
     private final BrokerSurvey brokers;
     private final InstantSource clock;
     private final Map<QualifiedName, UnroutableCount> counts = new ConcurrentHashMap<>();
+
+    /** The topic of the queue whose dead letter was counted last, by exchange. The exchange need not exist. */
+    private final Map<QualifiedName, UUID> letterSources = new ConcurrentHashMap<>();
+
     private final LongAdder total = new LongAdder();
 
     public UnroutableMeter(BrokerSurvey brokers, InstantSource clock) {
@@ -47,13 +57,31 @@ public final class UnroutableMeter {
                 exchange, new UnroutableCount(exchange.name(), 1, clock.millis(), routingKey), UnroutableCount::plus);
     }
 
+    /** Counts a dead letter that is dropped, and logs the first one of each exchange. */
+    public void addDeadLetter(Topic source, String queue, String exchange, String routingKey) {
+        QualifiedName name = source.namespace().qualify(exchange);
+        if (letterSources.put(name, source.id()) == null) {
+            LOG.warn(
+                    "Dropped a dead letter of queue {}, because no queue accepted it from exchange '{}'. Check that the"
+                            + " exchange exists, and that a queue with room is bound to it. 'millrace exchange unroutable'"
+                            + " counts further ones.",
+                    source.namespace().qualify(queue),
+                    exchange);
+        }
+        add(name, routingKey);
+    }
+
     public long total() {
         return total.sum();
     }
 
-    /** Drops the counts of deleted exchanges. To be called periodically. */
+    /** Drops the counts of deleted exchanges, unless the source of their dead letters exists. To be called periodically. */
     public void forgetDeleted() {
-        counts.keySet().removeIf(exchange -> !exists(exchange));
+        letterSources
+                .entrySet()
+                .removeIf(
+                        one -> !exists(one.getKey()) && brokers.router().image().topic(one.getValue()) == null);
+        counts.keySet().removeIf(exchange -> !exists(exchange) && !letterSources.containsKey(exchange));
     }
 
     private boolean exists(QualifiedName exchange) {

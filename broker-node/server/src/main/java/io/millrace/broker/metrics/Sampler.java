@@ -60,6 +60,7 @@ public final class Sampler {
     private final Consumer<List<Labelled>> topicAppended;
     private final Consumer<List<Labelled>> queuePending;
     private final Consumer<List<Labelled>> queueDead;
+    private final Consumer<List<Labelled>> queueHeld;
 
     private final Map<Name, Double> totals = new HashMap<>();
     private List<TopicLag> lags = List.of();
@@ -108,6 +109,9 @@ public final class Sampler {
                 "Messages that are not completed yet, in the partitions that this broker leads");
         queueDead = metrics.gauges(
                 "millrace.queue.dead.messages", "Dead-lettered messages in the partitions that this broker leads");
+        queueHeld = metrics.gauges(
+                "millrace.queue.held.seconds",
+                "Age of the oldest message for which retention or compaction waits, in the partitions that this broker leads");
     }
 
     public void start(PeriodicTasks tasks) {
@@ -169,6 +173,7 @@ public final class Sampler {
         List<QueueSizes.Size> longest = largest(queueSizes, size -> size.dead() + size.pending());
         queuePending.accept(ofQueues(longest, QueueSizes.Size::pending));
         queueDead.accept(ofQueues(longest, QueueSizes.Size::dead));
+        queueHeld.accept(ofQueues(largest(queueSizes, QueueSizes.Size::heldMillis), size -> size.heldMillis() / 1e3));
     }
 
     private static <T> List<T> largest(List<T> all, ToDoubleFunction<T> size) {

@@ -10,6 +10,7 @@ import io.millrace.broker.member.DiskStalls;
 import io.millrace.broker.member.OwnReplicas;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.metadata.image.TopicRetention;
 import io.millrace.broker.metadata.replica.MetadataMachine;
 import io.millrace.broker.metadata.replica.MetadataReplica;
 import io.millrace.broker.ops.CopyState;
@@ -123,6 +124,7 @@ final class ShardOpening {
                 CoreParts.METADATA_TIMEOUT,
                 environment.failStop(),
                 this::retention,
+                topic -> TopicRetention.workQueues(host.view().image(), topic),
                 blocks,
                 this::listener,
                 host.opening());

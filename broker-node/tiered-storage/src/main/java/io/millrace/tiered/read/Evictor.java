@@ -274,6 +274,7 @@ public final class Evictor {
                     rows,
                     partition,
                     shard.starts().limits(partition.id()),
+                    shard.starts().queues(partition.id()),
                     shard.starts().nowMillis());
         }
 

@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * expire as tombstones do, so they outlive the aborted records. The last stable record stays until another one
  * follows, because the position of some Kafka clients advances only with a record or a marker.
  *
+ * <p>A round also ends below the first record that a work queue needs. Every round sweeps from the log start, so none runs
+ * while a queue is rewound into the compacted records.
+ *
  * <p>A compaction has no state of its own: the next leader continues where this one stopped.
  *
  * @param maxKeys maximum number of keys in memory, 24 to 64 bytes each
@@ -80,7 +83,9 @@ public record Compaction(StoredBatches stored, PartitionId partition, Rules rule
         long stable = stored.endOfStable(partition);
         end = Math.min(end, stable);
         long dirty = Math.max(look.cleaning().compactedTo(), look.partition().logStart());
-        if (end <= dirty && removable == 0) {
+        long allowed = stored.compactableTo(partition);
+        end = Math.min(end, allowed);
+        if (allowed < dirty || (end <= dirty && removable == 0)) {
             return Round.NOTHING;
         }
         LatestOffsets latest = new LatestOffsets(maxKeys);
@@ -90,7 +95,9 @@ public record Compaction(StoredBatches stored, PartitionId partition, Rules rule
         }
         long learned = keys.end();
         Superseded filter = new Superseded(latest, removable, stable - 1);
-        Swept swept = new Sweep(stored, partition, filter, rules.joins(), pace)
+        // A queue may be created or rewound during the round.
+        Pace whileAllowed = bytes -> pace.take(bytes) && stored.compactableTo(partition) >= learned;
+        Swept swept = new Sweep(stored, partition, filter, rules.joins(), whileAllowed)
                 .run(look.partition().logStart(), learned);
         // An extent may have been restored between the two passes. Its keys are still unknown then.
         int damaged = Math.max(keys.damaged(), swept.damaged());

@@ -8,6 +8,7 @@ import io.millrace.record.DecodeLimits;
 import io.millrace.record.InvalidBatchException;
 import io.millrace.replication.extent.Decompression;
 import io.millrace.replication.shard.StoredBatches.Stored;
+import io.millrace.replication.state.queue.OffsetRuns;
 import io.millrace.storage.index.ExtentRow;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -19,15 +20,17 @@ import java.util.List;
  *
  * @param kept batches with remaining records
  * @param dropped number of dropped records
+ * @param messages offsets of the dropped records, without the markers and aborted batches that were not decoded
  * @param undecoded number of batches whose records cannot be decoded, and so could not be filtered: they are kept
  */
-record Filtered(ExtentRow row, List<Kept> kept, int dropped, int undecoded) {
+record Filtered(ExtentRow row, List<Kept> kept, int dropped, OffsetRuns messages, int undecoded) {
 
     record Kept(long baseOffset, long lastOffset, int records, ByteBuffer batch) {}
 
     static Filtered of(Stored extent, RecordFilter filter) {
         List<Kept> kept = new ArrayList<>();
         int dropped = 0;
+        OffsetRuns messages = new OffsetRuns();
         int undecoded = 0;
         for (Batches.Batch each : new Batches(extent.batches())) {
             BatchHeader header = each.header();
@@ -41,7 +44,7 @@ record Filtered(ExtentRow row, List<Kept> kept, int dropped, int undecoded) {
             Kept rest = new Kept(header.baseOffset(), header.lastOffset(), header.recordCount(), batch);
             try {
                 if (!header.isControl()) {
-                    rest = Decompression.bounded(limits -> filter(batch, filter, limits));
+                    rest = Decompression.bounded(limits -> filter(batch, filter, limits, messages));
                 }
             } catch (InvalidBatchException e) {
                 undecoded++;
@@ -52,10 +55,10 @@ record Filtered(ExtentRow row, List<Kept> kept, int dropped, int undecoded) {
                 kept.add(rest);
             }
         }
-        return new Filtered(extent.row(), kept, dropped, undecoded);
+        return new Filtered(extent.row(), kept, dropped, messages, undecoded);
     }
 
-    private static Kept filter(ByteBuffer batch, RecordFilter filter, DecodeLimits limits) {
+    private static Kept filter(ByteBuffer batch, RecordFilter filter, DecodeLimits limits, OffsetRuns messages) {
         BitSet gone = new BitSet();
         BatchHeader header;
         try (BatchReader reader = new BatchReader(limits)) {
@@ -68,6 +71,9 @@ record Filtered(ExtentRow row, List<Kept> kept, int dropped, int undecoded) {
         }
         int left = header.recordCount() - gone.cardinality();
         ByteBuffer rest = gone.isEmpty() || left == 0 ? batch : BatchFilter.cleaned(batch, gone::get, limits);
+        for (int from = gone.nextSetBit(0); from >= 0; from = gone.nextSetBit(gone.nextClearBit(from))) {
+            messages.add(header.baseOffset() + from, header.baseOffset() + gone.nextClearBit(from));
+        }
         return new Kept(header.baseOffset(), header.lastOffset(), left, rest);
     }
 }

@@ -3,6 +3,7 @@ package io.millrace.replication.clean;
 import io.millrace.record.BatchFilter;
 import io.millrace.replication.shard.StoredBatches.Remainder;
 import io.millrace.replication.shard.StoredBatches.Stored;
+import io.millrace.replication.state.queue.OffsetRuns;
 import io.millrace.storage.index.ExtentRow;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -26,6 +27,7 @@ final class Run {
     private final int leaderEpoch;
     private final List<ExtentRow> replaced = new ArrayList<>();
     private final List<ByteBuffer> batches = new ArrayList<>();
+    private final OffsetRuns messages = new OffsetRuns();
     private long baseOffset;
     private long lastOffset;
     private int length;
@@ -53,6 +55,7 @@ final class Run {
     void add(Filtered extent) {
         replaced.add(extent.row());
         dropped += extent.dropped();
+        messages.addAll(extent.messages());
         for (Filtered.Kept kept : extent.kept()) {
             if (batches.isEmpty()) {
                 baseOffset = kept.baseOffset();
@@ -76,6 +79,11 @@ final class Run {
 
     int dropped() {
         return dropped;
+    }
+
+    /** As {@link Filtered#messages}. */
+    OffsetRuns messages() {
+        return messages;
     }
 
     /** Returns by how many bytes the remainder is smaller than the extents that it replaces. */

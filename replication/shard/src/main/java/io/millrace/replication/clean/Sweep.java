@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads the stored records of a partition in their order, and removes those that a filter drops. The others keep their
  * offsets, batches, producers and leader epochs. Reads and appends continue during a sweep, at any offset. If a sweep
- * stops or the leader changes, the completed part remains in effect.
+ * stops or the leader changes, the completed part remains in effect. A work queue that has not finished a removed record
+ * counts it as expired.
  *
  * <p>Memory: the size of the largest extent, {@link Run#ENOUGH_BYTES}, and one decoder. Used once, by one thread.
  */
@@ -124,6 +125,7 @@ final class Sweep {
             return true;
         }
         if (done.isWorthIt()) {
+            stored.expireMessages(partition, done.messages());
             if (!stored.replace(partition, done.replaced(), done.remainder())) {
                 return false;
             }

@@ -12,6 +12,8 @@ import io.millrace.replication.state.ShardCommand.TrimPartition;
 import io.millrace.replication.state.expiry.ExpiredRecordFilter;
 import io.millrace.replication.state.expiry.Expiry;
 import io.millrace.replication.state.expiry.Pin;
+import io.millrace.replication.state.expiry.WorkQueues;
+import io.millrace.replication.state.queue.QueueRows;
 import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.storage.PartitionIndex;
 import io.millrace.storage.Rows;
@@ -45,6 +47,9 @@ public final class LogStarts {
     /** Maximum number of pins that are named for one partition. */
     private static final int PINS = 10;
 
+    /** How long a log start is cached while a pin keeps an expired record, so that few reads have to check the pins. */
+    private static final long PINNED_MILLIS = 1_000;
+
     private final PartitionIndex index;
     private final PartitionTable table;
     private final LongSupplier shardTime;
@@ -55,6 +60,7 @@ public final class LogStarts {
     private volatile Set<PartitionId> pinned = Set.of();
 
     private volatile Function<UUID, Retention> limits = topic -> Retention.FOREVER;
+    private volatile Function<UUID, WorkQueues> workQueues = topic -> WorkQueues.NONE;
     private volatile Predicate<UUID> isGivingWay = topic -> false;
 
     /** Keeps expired records until it is closed. Closing it is idempotent. */
@@ -70,7 +76,7 @@ public final class LogStarts {
      *
      * @param handle of the partition; one that is created again has another
      * @param start log start for readers under these limits
-     * @param oldestMillis when the first record from {@code start} on was appended
+     * @param oldestMillis when the first record from {@code start} on was appended; a later time if a pin keeps it
      */
     private record Known(int handle, Retention limits, long start, long oldestMillis) {
         boolean holds(Partition partition, Retention now, long nowMillis) {
@@ -102,6 +108,20 @@ public final class LogStarts {
      */
     public void limitBy(Function<UUID, Retention> topics) {
         limits = topics;
+    }
+
+    /**
+     * Sets the queues whose messages outlast retention and compaction, from now on.
+     *
+     * @param topics returns the work queues of a topic; must not block
+     */
+    public void holdFor(Function<UUID, WorkQueues> topics) {
+        workQueues = topics;
+    }
+
+    /** Returns the ids of the work queues of a partition's topic. */
+    public List<UUID> queues(PartitionId id) {
+        return workQueues.apply(id.topic()).ids();
     }
 
     public Retention limits(PartitionId id) {
@@ -198,14 +218,17 @@ public final class LogStarts {
 
     /** Returns the partition without the records that have expired but can still be read. */
     Partition offered(Partition partition, Rows rows) {
-        return Expiry.readable(rows, partition, limits(partition), nowMillis());
+        return Expiry.readable(rows, partition, limits(partition), queues(partition.id()), nowMillis());
     }
 
     private Partition look(Rows rows, Partition partition, Retention kept, long nowMillis) {
-        Partition readable = Expiry.readable(rows, partition, kept, nowMillis);
+        Partition readable = Expiry.readable(rows, partition, kept, queues(partition.id()), nowMillis);
         ExtentRow first = ExtentRows.locate(rows, partition.handle(), readable.logStart());
         if (first != null) {
-            known.put(partition.id(), new Known(partition.handle(), kept, readable.logStart(), first.appendedMillis()));
+            long expiredMillis = nowMillis - kept.millis();
+            long oldest =
+                    first.appendedMillis() > expiredMillis ? first.appendedMillis() : expiredMillis + PINNED_MILLIS;
+            known.put(partition.id(), new Known(partition.handle(), kept, readable.logStart(), oldest));
         }
         return readable;
     }
@@ -227,7 +250,7 @@ public final class LogStarts {
         if (first == null) {
             return RetentionOutlook.NOTHING;
         }
-        List<Pin> pins = Expiry.pins(rows, partition, kept, nowMillis());
+        List<Pin> pins = Expiry.pins(rows, partition, kept, queues(partition.id()), nowMillis());
         long appended = Math.max(0, first.appendedMillis());
         long limit = pins.isEmpty()
                 ? kept.millis()
@@ -239,6 +262,25 @@ public final class LogStarts {
                         .sorted(Comparator.comparingLong(Pin::offset))
                         .limit(PINS)
                         .toList());
+    }
+
+    /**
+     * Returns the age of the oldest record that a queue needs, if retention or compaction waits for it; otherwise 0.
+     *
+     * @param compactionMillis the age by which a record is normally compacted; {@link Retention#UNLIMITED}: never
+     */
+    public long heldMillis(PartitionId id, UUID queue, long compactionMillis) {
+        Retention kept = limits(id);
+        Retention due = new Retention(Math.min(kept.millis(), compactionMillis), kept.bytes(), 0, 0);
+        if (due.isForever()) {
+            return 0;
+        }
+        return serving.call(() -> {
+            try (PartitionIndex.View view = index.view()) {
+                Partition partition = PartitionRow.find(view, id);
+                return partition == null ? 0L : Expiry.heldMillis(view, partition, due, queue, nowMillis());
+            }
+        });
     }
 
     private long dateMillis(long millis) {
@@ -254,9 +296,19 @@ public final class LogStarts {
         return serving.call(() -> {
             try (PartitionIndex.View view = index.view()) {
                 Expiry.Step step = Expiry.towards(trim.logStart(), view, partition, maxExtents);
-                return new TrimPartition(trim.partition(), step.logStart(), trim.mirrorVersion());
+                return trim(view, partition, step.logStart(), trim.mirrorVersion());
             }
         });
+    }
+
+    /** Returns a trim that names the work queues whose messages it deletes. */
+    public TrimPartition trim(Rows rows, Partition partition, long logStart, long mirrorVersion) {
+        WorkQueues queues = workQueues.apply(partition.id().topic());
+        List<UUID> losing = queues.ids().stream()
+                .filter(queue ->
+                        queues.countTrims() && QueueRows.neededFrom(rows, partition.handle(), queue) < logStart)
+                .toList();
+        return new TrimPartition(partition.id(), logStart, mirrorVersion, null, losing);
     }
 
     /**

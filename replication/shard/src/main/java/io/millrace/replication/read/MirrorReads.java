@@ -11,6 +11,7 @@ import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.replication.state.row.PositionRow;
 import io.millrace.storage.Rows;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
@@ -37,7 +38,7 @@ public record MirrorReads(GroupReads.Source source) {
     }
 
     /**
-     * Returns the log start that a mirror would get from these limits. If very many extents exceed the size limit, the
+     * Returns the log start that a mirror would get from these limits, if no work queue held them back. If very many extents exceed the size limit, the
      * result assumes records of equal size. Faults: as {@link #status}.
      *
      * @param needsScan receives that estimate, and returns false if the size limit can be ignored
@@ -47,9 +48,10 @@ public record MirrorReads(GroupReads.Source source) {
             double keptShare = Math.min(1, (double) limits.bytes() / partition.bytes());
             long estimate = partition.logEnd() - (long) (keptShare * (partition.logEnd() - partition.logStart()));
             if (partition.bytes() <= limits.bytes() || !needsScan.test(estimate)) {
-                return Expiry.readable(rows, partition, limits, nowMillis).logStart();
+                return Expiry.readable(rows, partition, limits, List.of(), nowMillis)
+                        .logStart();
             }
-            long scanned = Expiry.keptFrom(rows, partition, limits, nowMillis);
+            long scanned = Expiry.keptFrom(rows, partition, limits, List.of(), nowMillis);
             int extents = Expiry.towards(scanned, rows, partition, Expiry.EXTENTS_AT_ONCE)
                     .extents();
             return extents < Expiry.EXTENTS_AT_ONCE ? scanned : Math.max(scanned, estimate);

@@ -379,7 +379,7 @@ public final class PartitionReader {
                 highest[0] = Math.max(highest[0], highestBelow(batch, start));
                 return BatchHeader.read(batch, 0).lastOffset() >= start ? batch : null;
             });
-            return new TrimPartition(trim.partition(), start, trim.mirrorVersion(), highest[0]);
+            return new TrimPartition(trim.partition(), start, trim.mirrorVersion(), highest[0], trim.queues());
         }
 
         private long highestBelow(ByteBuffer batch, long offset) {

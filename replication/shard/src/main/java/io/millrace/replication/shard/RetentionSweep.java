@@ -7,9 +7,11 @@ import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Retention;
+import io.millrace.replication.state.ShardCommand.PartitionTrimmed;
 import io.millrace.replication.state.ShardCommand.TrimPartition;
 import io.millrace.replication.state.expiry.Expiry;
 import io.millrace.replication.state.expiry.Pin;
+import io.millrace.replication.state.mode.WriteState;
 import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.storage.Rows;
 import io.millrace.storage.index.ExtentRow;
@@ -23,6 +25,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
@@ -109,7 +112,12 @@ public final class RetentionSweep {
         long deadline = nanoTime.getAsLong() + Executed.TIMEOUT.toNanos();
         trims.forEach(trim -> trimmed.add(shard.propose(trim, deadline)));
         // A refused trim means that the partition was deleted, or has become a mirror, in the meantime.
-        trimmed.forEach(each -> Executed.await(each, shard.id(), "record expiration"));
+        for (int i = 0; i < trims.size(); i++) {
+            if (Executed.await(trimmed.get(i), shard.id(), "record expiration") instanceof PartitionTrimmed done
+                    && done.logStart() < trims.get(i).logStart()) {
+                due.remove(trims.get(i).partition());
+            }
+        }
         return !trims.isEmpty();
     }
 
@@ -151,16 +159,17 @@ public final class RetentionSweep {
             }
             Retention limits = shard.starts().deletionLimits(partition.id());
             long asOf = now - limits.graceMillis();
-            long start = Expiry.keptFrom(rows, partition, limits, asOf);
+            List<UUID> queues = shard.starts().queues(partition.id());
+            long start = Expiry.keptFrom(rows, partition, limits, queues, asOf);
             if (start > partition.logStart()) {
                 Expiry.Step step = Expiry.towards(start, rows, partition, extents);
                 extents -= step.extents();
-                trims.add(new TrimPartition(partition.id(), step.logStart()));
+                trims.add(shard.starts().trim(rows, partition, step.logStart(), WriteState.LOCAL));
                 if (step.logStart() < start) {
                     continue; // it remains due
                 }
             }
-            note(partition.id(), Expiry.pins(rows, partition, limits, asOf), start);
+            note(partition.id(), Expiry.pins(rows, partition, limits, queues, asOf), start);
             ExtentRow first = ExtentRows.locate(rows, partition.handle(), start);
             due.put(
                     partition.id(),
@@ -183,7 +192,7 @@ public final class RetentionSweep {
         Pin last = Collections.min(pins, Comparator.comparingLong(Pin::offset));
         if (last.offset() < start && lossy.add(partition)) {
             LOG.warn(
-                    "Partition {}: records from offset {} are expiring before group {} has consumed them: its lag exceeds the topic's retention limit for unconsumed records",
+                    "Partition {}: records from offset {} are expiring before group or queue {} has consumed them: its lag exceeds the topic's retention limit for unconsumed records",
                     partition,
                     last.offset(),
                     last.group());

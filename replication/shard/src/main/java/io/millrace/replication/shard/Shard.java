@@ -167,16 +167,17 @@ public final class Shard implements AutoCloseable {
         this.time = new ShardTime(clock, machine);
         this.stored = new StoredExtents(id, index, shardLog, machine::amend, this::reading);
         this.offloaded = new OffloadedBlocks(nanoTime);
+        this.starts = new LogStarts(index, machine.table(), time::nowMicros, time::date, this::reading);
         this.batches = new StoredBatches(
                 id,
                 index,
                 shardLog,
                 offloaded,
                 stored,
+                starts,
                 this::reading,
                 this::repairing,
                 (command, payload, timeout) -> propose(command, payload, nanoTime.getAsLong() + timeout.toNanos()));
-        this.starts = new LogStarts(index, machine.table(), time::nowMicros, time::date, this::reading);
         this.groups = new GroupReads(this::viewing, this::viewing, starts, time::date);
         this.reader = new PartitionReader(
                 index, machine.table(), machine.newest(), starts, shardLog, stored.known(), offloaded);

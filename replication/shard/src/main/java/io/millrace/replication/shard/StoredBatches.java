@@ -11,6 +11,7 @@ import io.millrace.replication.extent.ExtentReader.DamageException;
 import io.millrace.replication.extent.OffloadedBlocks;
 import io.millrace.replication.extent.StoredExtents;
 import io.millrace.replication.extent.StoredExtents.Serving;
+import io.millrace.replication.read.LogStarts;
 import io.millrace.replication.state.Cleaning;
 import io.millrace.replication.state.CommandOutcome;
 import io.millrace.replication.state.CommandResult;
@@ -19,8 +20,12 @@ import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.ShardCommand.MarkCompacted;
+import io.millrace.replication.state.ShardCommand.OnQueue;
 import io.millrace.replication.state.ShardCommand.ReplaceBatches;
 import io.millrace.replication.state.expiry.Expiry;
+import io.millrace.replication.state.queue.DeletedMessages;
+import io.millrace.replication.state.queue.OffsetRuns;
+import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.row.AbortedRows;
 import io.millrace.replication.state.row.CleaningRow;
 import io.millrace.replication.state.row.EpochRow;
@@ -36,6 +41,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +60,7 @@ public record StoredBatches(
         ExtentSource source,
         OffloadedBlocks offloaded,
         StoredExtents extents,
+        LogStarts starts,
         Serving serving,
         Repairing repairing,
         Proposer proposer) {
@@ -101,6 +108,27 @@ public record StoredBatches(
             ExtentRow open = partition.hasOpenRecords() ? ExtentRows.locate(view, partition.handle(), stable) : null;
             return open == null ? stable : Math.min(stable, open.baseOffset());
         });
+    }
+
+    /** Returns the offset below which work queues allow compaction; {@link Long#MAX_VALUE}: the topic has none. */
+    public long compactableTo(PartitionId id) {
+        List<UUID> queues = starts.queues(id);
+        return queues.isEmpty()
+                ? Long.MAX_VALUE
+                : viewing(
+                        id,
+                        (view, partition) ->
+                                Expiry.compactableTo(view, partition, starts.limits(id), queues, starts.nowMillis()));
+    }
+
+    /** Has the work queues count their messages at some offsets as expired, before the records are removed. */
+    public void expireMessages(PartitionId id, OffsetRuns removed) {
+        for (UUID queue : starts.queues(id)) {
+            for (QueueChange change : viewing(
+                    id, (view, partition) -> DeletedMessages.changes(view, partition.handle(), queue, removed))) {
+                var unused = execute(id, new OnQueue(id, queue, change), ByteBuffer.allocate(0));
+            }
+        }
     }
 
     /** Returns the last offset of the last stored batch; -1 if there is none from the log start on. */

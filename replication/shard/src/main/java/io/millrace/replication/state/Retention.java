@@ -7,10 +7,10 @@ package io.millrace.replication.state;
  * @param millis records that were appended longer ago have expired; {@link #UNLIMITED}: none expires by age
  * @param bytes maximum size of a partition: the oldest records beyond it have expired; {@link #UNLIMITED}: none expires
  *     by size
- * @param unconsumedMillis maximum age of an expired record that is kept because a group has not read it yet; 0: no such
+ * @param unconsumedMillis maximum age of an expired record that is kept because a group or queue needs it; 0: no such
  *     limit
  * @param unconsumedBytes maximum size of a partition that keeps such records; 0: no such limit. If both are 0, groups
- *     keep no expired records
+ *     keep no expired records, and work queues keep theirs without a limit
  */
 public record Retention(long millis, long bytes, long unconsumedMillis, long unconsumedBytes) {
     public static final long UNLIMITED = Long.MAX_VALUE;

@@ -124,18 +124,30 @@ public sealed interface ShardCommand<R extends CommandResult> {
      *     is not from a link
      * @param highestDeleted the highest timestamp below the new log start, which only the leader sets; null: the running
      *     maximum of the last extent that loses records
+     * @param queues the queues that count their deleted messages as expired, which only the leader sets; needs formats 5. If
+     *     these messages have very many rows, the log start rises only part of the way
      */
     record TrimPartition(
             PartitionId partition,
             long logStart,
             long mirrorVersion,
-            @Nullable Long highestDeleted) implements ShardCommand<PartitionTrimmed> {
+            @Nullable Long highestDeleted,
+            List<UUID> queues) implements ShardCommand<PartitionTrimmed> {
+        public TrimPartition {
+            queues = List.copyOf(queues);
+        }
+
         public TrimPartition(PartitionId partition, long logStart, long mirrorVersion) {
-            this(partition, logStart, mirrorVersion, null);
+            this(partition, logStart, mirrorVersion, null, List.of());
         }
 
         public TrimPartition(PartitionId partition, long logStart) {
             this(partition, logStart, WriteState.LOCAL);
+        }
+
+        @Override
+        public int extraHeaderBytes() {
+            return queues.size() * 18;
         }
     }
 

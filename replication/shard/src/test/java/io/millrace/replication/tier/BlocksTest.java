@@ -429,9 +429,9 @@ class BlocksTest {
         time.advance(Duration.ofSeconds(6));
         long now = rig.shard.starts().nowMillis();
         BiFunction<Rows, Partition, List<ExtentRow>> evictable = (rows, partition) -> Evictions.oldest(
-                rows, List.of(Evictions.withoutExpired(rows, partition, limits, now)), Long.MAX_VALUE, 10);
+                rows, List.of(Evictions.withoutExpired(rows, partition, limits, List.of(), now)), Long.MAX_VALUE, 10);
         int evicted = evict(read(evictable));
-        Partition readable = read((rows, partition) -> Expiry.readable(rows, partition, limits, now));
+        Partition readable = read((rows, partition) -> Expiry.readable(rows, partition, limits, List.of(), now));
         assertThat(readable.logStart()).isOne();
         assertThat(evicted).isOne();
 

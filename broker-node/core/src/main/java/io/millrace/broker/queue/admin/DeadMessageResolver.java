@@ -1,5 +1,6 @@
 package io.millrace.broker.queue.admin;
 
+import com.google.common.collect.Lists;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
@@ -214,12 +215,16 @@ public final class DeadMessageResolver {
         }
 
         private void resolveDead(List<QueueRecord> messages) {
-            List<Long> offsets = new ArrayList<>();
-            for (QueueRecord one : messages) {
-                if (isSelected(request.getQueue(), one.reason())) {
-                    offsets.add(one.offset());
-                    tally.add(request.getQueue(), one.reason(), "");
-                }
+            List<QueueRecord> selected = messages.stream()
+                    .filter(one -> isSelected(request.getQueue(), one.reason()))
+                    .toList();
+            List<Long> offsets = new ArrayList<>(Lists.transform(selected, QueueRecord::offset));
+            Set<Long> deleted =
+                    request.getAction() == DeadMessageAction.DEAD_REDRIVE ? scan.deleted(offsets) : Set.of();
+            offsets.removeAll(deleted);
+            for (QueueRecord one : selected) {
+                String problem = deleted.contains(one.offset()) ? "The record was deleted from the topic." : "";
+                tally.add(request.getQueue(), one.reason(), problem);
             }
             if (!offsets.isEmpty() && !request.getDryRun()) {
                 QueueChange change = request.getAction() == DeadMessageAction.DEAD_REDRIVE

@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.function.Function;
 
 /** Redrives or discards dead messages on request of an operator. Thread safe; calls block for up to their deadline. */
-public record DeadMessages(QueueAdmin admin) {
+public record DeadMessages(QueueCore core) {
     private static final int AT_ONCE = 1_000;
 
     /**
@@ -39,7 +39,10 @@ public record DeadMessages(QueueAdmin admin) {
      */
     public record Done(long messages, long next) {}
 
-    /** Returns dead messages to the queue, to be delivered again at their offsets. */
+    /**
+     * Returns dead messages to the queue, to be delivered again at their offsets. A message whose record was deleted stays
+     * dead, and is not counted.
+     */
     public Done redrive(
             Caller caller, String queue, Selection which, boolean forgetFailures, boolean dryRun, long deadlineNanos) {
         return QueueAdmin.order(
@@ -52,6 +55,7 @@ public record DeadMessages(QueueAdmin admin) {
                         queue,
                         which,
                         offsets -> new QueueChange.Redrive(offsets, forgetFailures),
+                        true,
                         dryRun,
                         deadlineNanos));
     }
@@ -63,7 +67,7 @@ public record DeadMessages(QueueAdmin admin) {
                 queue,
                 "purge dead messages",
                 dryRun,
-                () -> each(caller, queue, which, QueueChange.Forget::new, dryRun, deadlineNanos));
+                () -> each(caller, queue, which, QueueChange.Forget::new, false, dryRun, deadlineNanos));
     }
 
     private Done each(
@@ -71,8 +75,10 @@ public record DeadMessages(QueueAdmin admin) {
             String queue,
             Selection which,
             Function<List<Long>, QueueChange> change,
+            boolean needsRecords,
             boolean dryRun,
             long deadlineNanos) {
+        QueueAdmin admin = core.admin();
         Named known = admin.changeable(caller, queue);
         long done = 0;
         for (int number : QueueAdmin.numbers(known, which.partition())) {
@@ -86,6 +92,10 @@ public record DeadMessages(QueueAdmin admin) {
                 }
                 List<Long> some = new ArrayList<>();
                 from = choose(found, which, which.limit() - done, some);
+                if (needsRecords) {
+                    some.removeAll(MessageScan.ofRows(core, known, number, true, deadlineNanos)
+                            .deleted(some));
+                }
                 done += dryRun || some.isEmpty()
                         ? some.size()
                         : count(admin.execute(

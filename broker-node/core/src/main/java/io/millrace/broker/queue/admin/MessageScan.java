@@ -18,11 +18,14 @@ import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.RecordFacts;
+import io.millrace.storage.index.ExtentRow;
 import io.millrace.v1.MessageView;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -187,6 +190,27 @@ public final class MessageScan {
         QueueAdmin.checkDraining(caller, Operation.READ, queue);
         TreeSet<Long> offsets = new TreeSet<>(Lists.transform(messages, QueueRecord::offset));
         return memory -> view == MessageView.VIEW_DEAD ? source.getDead(offsets, memory) : source.get(offsets, memory);
+    }
+
+    /** Returns the offsets whose records were trimmed, compacted or erased. It reads only extents that have holes. */
+    Set<Long> deleted(List<Long> offsets) {
+        Set<Long> deleted = new HashSet<>();
+        TreeSet<Long> unread = new TreeSet<>(offsets);
+        unread.removeIf(this::isInFullExtent);
+        while (!unread.isEmpty()) {
+            try (Loaded<RecordSource.Selected> loaded = load(memory -> source.getDead(unread, memory))) {
+                unread.stream().filter(loaded.value()::isDeleted).forEach(deleted::add);
+                unread.headSet(loaded.value().end()).clear();
+            }
+        }
+        return deleted;
+    }
+
+    private boolean isInFullExtent(long offset) {
+        ExtentRow extent = place.shard().queues().extent(place.id(), offset);
+        return extent != null
+                && offset >= Math.max(extent.baseOffset(), source.logStart())
+                && extent.records() == extent.lastOffset() - extent.baseOffset() + 1;
     }
 
     private <T> Loaded<T> load(Function<ReadMemory, T> read) {

@@ -2,9 +2,11 @@ package io.millrace.broker.queue.admin;
 
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
 import io.millrace.broker.queue.admin.QueueAdmin.Standing;
+import io.millrace.broker.queue.source.RowCounts;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.PartitionId;
@@ -24,8 +26,9 @@ public record QueueSizes(QueueAdmin queues, int self) {
      *
      * @param pending messages that are not done
      * @param dead dead messages
+     * @param heldMillis as {@link RowCounts#heldMillis}
      */
-    public record Size(QualifiedName queue, long pending, long dead) {}
+    public record Size(QualifiedName queue, long pending, long dead, long heldMillis) {}
 
     /**
      * Returns the present sizes. Reads the index only for partitions that have ever had a record, and does not wait for
@@ -57,13 +60,18 @@ public record QueueSizes(QueueAdmin queues, int self) {
     private Size size(Named queue, List<Integer> numbers) {
         long pending = 0;
         long dead = 0;
+        long heldMillis = 0;
         for (int number : numbers) {
             Standing standing = queues.standing(queue, number);
             if (standing.fault() == null) {
                 pending += queues.pending(queue, standing);
                 dead += standing.mark().counts().dead();
+                Place place =
+                        new Place(queue.topic(), Partitions.idOf(queue.topic(), number), queues.replica(queue, number));
+                heldMillis =
+                        Math.max(heldMillis, new RowCounts(place, queue.queue().id()).heldMillis());
             }
         }
-        return new Size(queue.qualifiedName(), pending, dead);
+        return new Size(queue.qualifiedName(), pending, dead, heldMillis);
     }
 }

@@ -1,6 +1,5 @@
 package io.millrace.broker.queue.admin;
 
-import com.google.common.collect.Lists;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.SelectedTopics;
 import io.millrace.broker.metadata.image.Topic;
@@ -11,9 +10,9 @@ import io.millrace.broker.queue.source.RecordSource;
 import io.millrace.error.FaultException;
 import io.millrace.replication.read.QueueReads;
 import io.millrace.replication.state.ShardCommand.OnQueue;
+import io.millrace.replication.state.queue.DeletedMessages;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueRecord;
-import io.millrace.replication.state.queue.RecordFacts;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -77,15 +76,7 @@ public final class ShareRetention {
                 logStart,
                 limit -> rows.dead(place.id(), queue, 0, limit),
                 offsets -> new QueueChange.Forget(offsets, true));
-        remove(place, queue, logStart, limit -> rows.goingOn(place.id(), queue, 0, limit), ShareRetention::expiry);
-    }
-
-    private static QueueChange expiry(List<Long> offsets) {
-        return new QueueChange.Retire(
-                Lists.transform(offsets, offset -> new QueueChange.Retired(offset, RecordFacts.NONE)),
-                QueueChange.Cause.TIME_OVER,
-                false,
-                "");
+        remove(place, queue, logStart, limit -> rows.goingOn(place.id(), queue, 0, limit), DeletedMessages::expiry);
     }
 
     /** @param first returns up to a number of rows, the lowest offsets first */

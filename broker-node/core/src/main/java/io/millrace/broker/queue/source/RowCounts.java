@@ -1,12 +1,15 @@
 package io.millrace.broker.queue.source;
 
 import com.google.common.primitives.Longs;
+import io.millrace.broker.metadata.image.CleanupConfig;
+import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.queue.worker.QueueStats;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.protocol.Faults;
 import io.millrace.replication.PartitionStatus;
+import io.millrace.replication.state.Retention;
 import io.millrace.replication.state.queue.QueueMark;
 import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.storage.index.ExtentRow;
@@ -65,6 +68,22 @@ public record RowCounts(Place place, UUID queue) {
                 .reduce(firstWithoutRow(), Math::min);
         ExtentRow extent = first < logEnd() ? place.shard().queues().extent(place.id(), first) : null;
         return extent == null ? 0 : Math.max(0, place.shard().time().nowMillis() - extent.appendedMillisAt(first));
+    }
+
+    /**
+     * Returns the age of the oldest message for which retention or compaction waits; 0: they wait for none. An AMQP queue is
+     * never reported, because the retention of its topic is meant only for finished messages.
+     */
+    public long heldMillis() {
+        QueueEntry entry = place.topic().queueWithId(queue);
+        if (entry == null || entry.isOfShareGroup() || StrictQueues.areOn(place.topic())) {
+            return 0;
+        }
+        CleanupConfig cleanup = CleanupConfig.effective(place.topic().config());
+        long compactionMillis = cleanup.compacts()
+                ? Longs.max(1, cleanup.rules().minLagMillis(), cleanup.rules().maxLagMillis())
+                : Retention.UNLIMITED;
+        return place.shard().starts().heldMillis(place.id(), queue, compactionMillis);
     }
 
     private static QueueStats stats(QueueMark mark, long ready) {

@@ -13,6 +13,7 @@ import io.millrace.broker.core.Core;
 import io.millrace.broker.core.LeaderWait;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Placement;
+import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.link.Mirror;
 import io.millrace.broker.metadata.replica.MetadataShard;
@@ -344,12 +345,12 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
                     .setRecords(bounds.records())
                     .setBytes(bounds.bytes())
                     .setOffloadedBytes(bounds.offloadedBytes())
-                    .setRetention(retention(bounds.retention()));
+                    .setRetention(retention(topic, bounds.retention()));
         }
         return description.build();
     }
 
-    private static PartitionRetention retention(RetentionOutlook outlook) {
+    private static PartitionRetention retention(Topic topic, RetentionOutlook outlook) {
         PartitionRetention.Builder retention = PartitionRetention.newBuilder()
                 .setOldestMillis(outlook.oldestMillis())
                 .setExpiresMillis(outlook.expiresMillis());
@@ -358,8 +359,15 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
                 .forEach(pin -> retention
                         .addPinsBuilder()
                         .setGroupId(seesGroups ? IdBytes.of(pin.group()) : ByteString.EMPTY)
+                        .setQueue(shownName(topic.queueWithId(pin.group())))
                         .setOffset(pin.offset()));
         return retention.build();
+    }
+
+    private static String shownName(@Nullable QueueEntry queue) {
+        return queue != null && Callers.current().may(Operation.DESCRIBE, Resource.queue(queue.name()))
+                ? queue.name()
+                : "";
     }
 
     @Override

@@ -330,7 +330,7 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
                 request.getOffsetsList(),
                 request.getReason(),
                 request.getLimit() == 0 ? Long.MAX_VALUE : request.getLimit());
-        DeadMessages.Done done = new DeadMessages(admin())
+        DeadMessages.Done done = new DeadMessages(queues)
                 .redrive(
                         Callers.current(),
                         request.getQueue(),
@@ -403,7 +403,7 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
         if (request.getDead()) {
             DeadMessages.Selection all =
                     new DeadMessages.Selection(partition, 0, List.of(), request.getReason(), Long.MAX_VALUE);
-            return new DeadMessages(admin())
+            return new DeadMessages(queues)
                     .forget(Callers.current(), request.getQueue(), all, request.getDryRun(), deadlines.ofCall())
                     .messages();
         }

@@ -150,11 +150,20 @@ public final class QueuePolicy {
     /**
      * Returns the settings to store, so that the queue {@link #shownSettings shows} the wanted ones.
      *
-     * @throws io.millrace.error.FaultException INVALID_CONFIG if a policy would override a changed value
+     * @throws io.millrace.error.FaultException INVALID_CONFIG if a policy would override a changed value, or if a
+     *     queue with a dead-letter exchange would get a dead-letter topic
      */
     public Settings altered(String queue, Settings wanted) {
         if (!stored.isDeclared()) {
             return wanted;
+        }
+        String topic = wanted.deadLetterTopic();
+        if (values.hasDeadLetterExchange() && !topic.isEmpty() && !topic.equals(settings.deadLetterTopic())) {
+            throw Faults.failed(
+                    ErrorCode.INVALID_CONFIG,
+                    QueueEntry.resource(queue),
+                    "The queue cannot have a dead-letter topic, because its dead letters go to the exchange '"
+                            + deadLetterExchange() + "'. Read them from a queue that is bound to that exchange.");
         }
         QueueValues declared = QueueValues.declared(stored.config());
         Predicate<PolicyKey> isChanged =
@@ -362,11 +371,13 @@ public final class QueuePolicy {
 
     /**
      * Whether dead messages stay in the queue or wait for its dead-letter topic, although an AMQP queue without a
-     * dead-letter exchange discards them by default. A former exchange must still get its letters.
+     * dead-letter exchange discards them by default. A former exchange must still get its letters. A dead-letter topic
+     * takes precedence over an exchange that a later policy sets.
      */
     public boolean keepsDeadMessages() {
-        return !values.hasDeadLetterExchange()
-                && (hasDeadLetters() || (!settings.limits().discard() && !hasFormerExchange()));
+        return !settings.deadLetterTopic().isEmpty()
+                || (!values.hasDeadLetterExchange()
+                        && (hasDeadLetters() || (!settings.limits().discard() && !hasFormerExchange())));
     }
 
     private boolean hasFormerExchange() {

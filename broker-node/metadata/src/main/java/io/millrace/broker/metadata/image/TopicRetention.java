@@ -1,8 +1,10 @@
 package io.millrace.broker.metadata.image;
 
 import io.millrace.replication.state.Retention;
+import io.millrace.replication.state.expiry.WorkQueues;
 import java.time.Duration;
 import java.util.Map;
+import java.util.UUID;
 
 /** The settings of a topic for the retention of its records. Pure. */
 public final class TopicRetention {
@@ -19,16 +21,32 @@ public final class TopicRetention {
                 time.isZero() ? Retention.UNLIMITED : time.toMillis(), bytes == 0 ? Retention.UNLIMITED : bytes, 0, 0);
     }
 
-    /** Returns the effective retention. It has no limit unless the cleanup policy deletes. */
+    /** Returns the effective retention. No record expires unless the cleanup policy deletes. */
     static Retention effective(Map<String, String> set, Retention defaults) {
-        if (!CleanupConfig.effective(set).deletes()) {
-            return Retention.FOREVER;
-        }
+        boolean deletes = CleanupConfig.effective(set).deletes();
         return new Retention(
-                limit(TopicSetting.RETENTION_MILLIS, set, defaults.millis()),
-                limit(TopicSetting.RETENTION_BYTES, set, defaults.bytes()),
+                deletes ? limit(TopicSetting.RETENTION_MILLIS, set, defaults.millis()) : Retention.UNLIMITED,
+                deletes ? limit(TopicSetting.RETENTION_BYTES, set, defaults.bytes()) : Retention.UNLIMITED,
                 limit(TopicSetting.UNCONSUMED_MILLIS, set, defaults.unconsumedMillis()),
                 limit(TopicSetting.UNCONSUMED_BYTES, set, defaults.unconsumedBytes()));
+    }
+
+    /**
+     * Returns the queues whose messages outlast the retention and compaction of a topic.
+     *
+     * @param id of a topic, which the metadata may lack
+     */
+    public static WorkQueues workQueues(ClusterImage image, UUID id) {
+        Topic topic = image.topic(id);
+        if (topic == null || topic.queues().isEmpty()) {
+            return WorkQueues.NONE;
+        }
+        return new WorkQueues(
+                topic.queues().values().stream()
+                        .filter(queue -> !queue.isOfShareGroup())
+                        .map(QueueEntry::id)
+                        .toList(),
+                image.has(Formats.Capability.COUNTED_TRIMS));
     }
 
     static long limit(TopicSetting setting, Map<String, String> set, long standard) {

@@ -90,13 +90,15 @@ public enum TopicSetting {
             null,
             Quantity.bytes(1_024, 1L << 50).or("0", "not set"),
             "0",
-            "Keeps expired records that a group or queue has not consumed, until the partition reaches this size."),
+            "Keeps expired records that a group has not consumed, until the partition reaches this size. Also limits what"
+                    + " work queues keep from retention and compaction, which is otherwise unlimited."),
     UNCONSUMED_MILLIS(
             "retain.unconsumed.millis",
             null,
             Quantity.millis(1_000, days(36_500)).or("0", "not set"),
             "0",
-            "Keeps expired records that a group or queue has not consumed, until they reach this age."),
+            "Keeps expired records that a group has not consumed, until they reach this age. Also limits what work queues"
+                    + " keep from retention and compaction, which is otherwise unlimited."),
     RETENTION_BYTES(
             "retention.bytes",
             "retention.bytes",

@@ -26,6 +26,7 @@ import io.millrace.replication.state.TimeOrder;
 import io.millrace.replication.state.UnknownEntryException;
 import io.millrace.replication.state.mirror.WriteRefusals;
 import io.millrace.replication.state.mode.WriteState;
+import io.millrace.replication.state.queue.DeletedMessages;
 import io.millrace.replication.state.row.AbortedRows;
 import io.millrace.replication.state.row.BlockRows;
 import io.millrace.replication.state.row.EpochRow;
@@ -80,7 +81,8 @@ final class PartitionCommands {
                                     partition(in.getPartition()),
                                     in.getLogStart(),
                                     in.getMirrorVersion(),
-                                    in.hasHighestDeleted() ? in.getHighestDeleted() : null),
+                                    in.hasHighestDeleted() ? in.getHighestDeleted() : null,
+                                    map(in.getQueueIdsList(), WireValues::uuid)),
                             PartitionCommands::trim)
                     .forwarded(
                             wire -> wire.getPartitionTrimmedBuilder(),
@@ -157,18 +159,20 @@ final class PartitionCommands {
             return WriteRefusals.forClient(write);
         }
         context.changedPartitions().accept(partition.handle());
-        long start = command.logStart();
-        if (start > partition.logEnd()) {
+        long wanted = command.logStart();
+        if (wanted > partition.logEnd()) {
             return new Refused(
                     ErrorCode.OFFSET_OUT_OF_RANGE,
-                    "offset " + start + " is beyond the log end offset " + partition.logEnd(),
-                    new Fault.OffsetRange(partition.logStart(), partition.logEnd(), start, start));
+                    "offset " + wanted + " is beyond the log end offset " + partition.logEnd(),
+                    new Fault.OffsetRange(partition.logStart(), partition.logEnd(), wanted, wanted));
         }
+        long start = DeletedMessages.reachable(rows, partition.handle(), command.queues(), wanted);
+        command.queues().forEach(queue -> DeletedMessages.trim(rows, partition, queue, start, context.timeMicros()));
         if (start <= partition.logStart()) {
             return new PartitionTrimmed(partition.logStart(), 0, 0);
         }
         int handle = partition.handle();
-        Partition dated = withDeletedTimes(partition, command, ExtentRows.last(rows, handle, start - 1));
+        Partition dated = withDeletedTimes(partition, command, start, ExtentRows.last(rows, handle, start - 1));
         ExtentRows.Dropped dropped = ExtentRows.dropBelow(rows, handle, partition.logStart(), start, Integer.MAX_VALUE);
         BlockRows.trimmed(rows, partition, start, dropped);
         EpochRow.trim(rows, handle, start);
@@ -178,7 +182,8 @@ final class PartitionCommands {
     }
 
     /** @param last the last extent that loses records */
-    private static Partition withDeletedTimes(Partition partition, TrimPartition command, @Nullable ExtentRow last) {
+    private static Partition withDeletedTimes(
+            Partition partition, TrimPartition command, long start, @Nullable ExtentRow last) {
         TimeOrder times = partition.times();
         if (times == null) {
             return partition;
@@ -188,7 +193,7 @@ final class PartitionCommands {
         // A running maximum covers all earlier records, but not those that the source of a mirror had already deleted.
         boolean coversAll =
                 !partition.write().isMirror() && (times.coversAllDeleted() || (measured == null && last != null));
-        return partition.with(times.trimmed(command.logStart(), highest, coversAll));
+        return partition.with(times.trimmed(start, highest, coversAll));
     }
 
     private static CommandResult expireProducers(ExpireProducers command, Rows rows) {
@@ -218,7 +223,8 @@ final class PartitionCommands {
     private static void encodeTrim(TrimPartition command, io.millrace.internal.v1.TrimPartition.Builder out) {
         out.setPartition(wire(command.partition()))
                 .setLogStart(command.logStart())
-                .setMirrorVersion(command.mirrorVersion());
+                .setMirrorVersion(command.mirrorVersion())
+                .addAllQueueIds(map(command.queues(), WireValues::bytes));
         if (command.highestDeleted() != null) {
             out.setHighestDeleted(command.highestDeleted());
         }

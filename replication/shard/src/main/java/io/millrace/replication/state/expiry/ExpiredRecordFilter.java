@@ -44,7 +44,7 @@ public final class ExpiredRecordFilter {
     public static @Nullable ExpiredRecordFilter next(
             Rows rows, Partition partition, Retention limits, long nowMillis, long offset) {
         if (!limits.keepsUnconsumed()) {
-            return null;
+            return null; // By default the log has no gaps, which a reader would pass without an error.
         }
         List<UUID> queues = QueueRows.queuesOf(rows, partition.handle());
         if (queues.isEmpty()) {

@@ -3,10 +3,12 @@ package io.millrace.replication.state.expiry;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.Retention;
 import io.millrace.replication.state.ShardCommand;
+import io.millrace.replication.state.queue.QueueRows;
 import io.millrace.storage.Rows;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
 import java.util.List;
+import java.util.UUID;
 
 /**
  * Decides which records of a partition have expired. Pure. The leader calls it for each read, and periodically to
@@ -14,6 +16,8 @@ import java.util.List;
  *
  * <p>All records of an extent were appended at one moment, and they expire together. Earlier versions stored no append
  * times: such an extent expires together with a later one.
+ *
+ * <p>The parameter {@code queues} has the ids of the topic's {@link WorkQueues}.
  */
 public final class Expiry {
     /**
@@ -24,37 +28,68 @@ public final class Expiry {
 
     private Expiry() {}
 
-    /** Returns the partition as readers see it: it begins after the records that have expired by time. */
-    public static Partition readable(Rows rows, Partition partition, Retention limits, long nowMillis) {
+    /**
+     * Returns the partition as readers see it: it begins after the records that have expired by time. The messages of a
+     * work queue stay readable until a trim deletes them, because only the trim counts them as expired.
+     */
+    public static Partition readable(
+            Rows rows, Partition partition, Retention limits, List<UUID> queues, long nowMillis) {
         Retention byTime = new Retention(
                 limits.millis(), Retention.UNLIMITED, limits.unconsumedMillis(), limits.unconsumedBytes());
-        return partition.beginningAt(keptFrom(rows, partition, byTime, nowMillis));
+        long start = keptFrom(rows, partition, byTime, List.of(), nowMillis);
+        return start == partition.logStart()
+                ? partition
+                : partition.beginningAt(
+                        Math.min(start, neededFrom(rows, partition, Pin.ofQueues(rows, partition, queues))));
     }
 
     /**
      * Returns the log start that time and size limits require. If the size limit is exceeded by very many extents, one
      * call covers only a part of them.
      */
-    public static long keptFrom(Rows rows, Partition partition, Retention limits, long nowMillis) {
+    public static long keptFrom(Rows rows, Partition partition, Retention limits, List<UUID> queues, long nowMillis) {
         long free = expiredUpTo(rows, partition, limits, nowMillis);
-        if (free == partition.logStart() || !limits.keepsUnconsumed()) {
-            return free;
-        }
-        long needed = neededFrom(rows, partition, Pin.all(rows, partition.handle()));
-        return needed >= free
+        return free == partition.logStart()
                 ? free
-                : Math.min(free, Math.max(needed, expiredUpTo(rows, partition, limits.ofUnconsumed(), nowMillis)));
+                : towardsPins(free, rows, partition, limits, Pin.holding(rows, partition, limits, queues), nowMillis);
+    }
+
+    /** Returns the offset below which work queues allow compaction. It does not divide an extent. */
+    public static long compactableTo(
+            Rows rows, Partition partition, Retention limits, List<UUID> queues, long nowMillis) {
+        return towardsPins(
+                partition.logEnd(), rows, partition, limits, Pin.ofQueues(rows, partition, queues), nowMillis);
+    }
+
+    /** Lowers an offset to the first record that pins keep, within the limits for unconsumed records. */
+    private static long towardsPins(
+            long offset, Rows rows, Partition partition, Retention limits, List<Pin> pins, long nowMillis) {
+        long needed = neededFrom(rows, partition, pins);
+        return needed >= offset
+                ? offset
+                : Math.min(offset, Math.max(needed, expiredUpTo(rows, partition, limits.ofUnconsumed(), nowMillis)));
+    }
+
+    /**
+     * Returns the age of the oldest record that a queue needs, if that record is beyond the limits; otherwise 0.
+     */
+    public static long heldMillis(Rows rows, Partition partition, Retention limits, UUID queue, long nowMillis) {
+        long needed = QueueRows.neededFrom(rows, partition.handle(), queue, partition.logStart());
+        ExtentRow extent = needed < partition.logEnd() ? ExtentRows.locate(rows, partition.handle(), needed) : null;
+        return extent == null || extent.lastOffset() >= expiredUpTo(rows, partition, limits, nowMillis)
+                ? 0
+                : Math.max(1, nowMillis - extent.appendedMillisAt(needed));
     }
 
     /** Returns the pins that keep records which would otherwise have expired. */
-    public static List<Pin> pins(Rows rows, Partition partition, Retention limits, long nowMillis) {
-        if (!limits.keepsUnconsumed()) {
+    public static List<Pin> pins(Rows rows, Partition partition, Retention limits, List<UUID> queues, long nowMillis) {
+        if (!limits.keepsUnconsumed() && queues.isEmpty()) {
             return List.of();
         }
         long free = expiredUpTo(rows, partition, limits, nowMillis);
         return free == partition.logStart()
                 ? List.of()
-                : Pin.all(rows, partition.handle()).stream()
+                : Pin.holding(rows, partition, limits, queues).stream()
                         .filter(pin -> pin.offset() < free)
                         .toList();
     }

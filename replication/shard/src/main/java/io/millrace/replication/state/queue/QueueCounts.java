@@ -12,11 +12,15 @@ package io.millrace.replication.state.queue;
 public record QueueCounts(long acked, long dead, long returned, long expired, long surplus) {
     static final QueueCounts NONE = new QueueCounts(0, 0, 0, 0, 0);
     static final QueueCounts ONE_ACKED = ofAcked(1);
-    static final QueueCounts ONE_EXPIRED = new QueueCounts(0, 0, 0, 1, 0);
+    static final QueueCounts ONE_EXPIRED = ofExpired(1);
     static final QueueCounts ONE_SURPLUS = new QueueCounts(0, 0, 0, 0, 1);
 
     static QueueCounts ofAcked(long records) {
         return new QueueCounts(records, 0, 0, 0, 0);
+    }
+
+    static QueueCounts ofExpired(long records) {
+        return new QueueCounts(0, 0, 0, records, 0);
     }
 
     /** Returns the change of the counts when a row is added or removed. */

@@ -171,6 +171,11 @@ public final class QueueRows {
 
     /** Returns the first offset that a queue still needs: its oldest record that is not done, or is dead. */
     public static long neededFrom(Rows rows, int partition, UUID queue) {
+        return neededFrom(rows, partition, queue, 0);
+    }
+
+    /** As {@link #neededFrom(Rows, int, UUID)}, but ignores the records below a log start. */
+    public static long neededFrom(Rows rows, int partition, UUID queue, long logStart) {
         QueueMark mark = mark(rows, partition, queue);
         long[] needed = {mark == null ? Long.MAX_VALUE : mark.low()};
         if (mark != null && !mark.orders().again().isEmpty()) {
@@ -180,9 +185,9 @@ public final class QueueRows {
             needed[0] = Math.min(needed[0], record.offset());
             return false;
         };
-        goingOn(rows, partition, queue, 0, first);
-        dead(rows, partition, queue, 0, first);
-        return needed[0];
+        goingOn(rows, partition, queue, logStart, first);
+        dead(rows, partition, queue, logStart, first);
+        return Math.max(logStart, needed[0]);
     }
 
     /** Deletes all state of all queues on a partition. */

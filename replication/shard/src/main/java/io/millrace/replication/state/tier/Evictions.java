@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
+import java.util.UUID;
 
 /** Chooses the uploaded blocks whose local bytes may be deleted. All are below the last stable offset. Pure. */
 public final class Evictions {
@@ -76,8 +77,9 @@ public final class Evictions {
      * Returns a partition without the blocks that have expired records above the log start. An offloaded block expires
      * as a whole, so their eviction would make these records readable again.
      */
-    public static Partition withoutExpired(Rows rows, Partition partition, Retention limits, long nowMillis) {
-        long start = Expiry.readable(rows, partition, limits, nowMillis).logStart();
+    public static Partition withoutExpired(
+            Rows rows, Partition partition, Retention limits, List<UUID> queues, long nowMillis) {
+        long start = Expiry.readable(rows, partition, limits, queues, nowMillis).logStart();
         ExtentRow block = start > partition.logStart() ? BlockRows.locate(rows, partition.handle(), start) : null;
         return partition.beginningAt(block != null && block.baseOffset() < start ? block.lastOffset() + 1 : start);
     }

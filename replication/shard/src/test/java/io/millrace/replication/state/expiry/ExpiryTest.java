@@ -57,7 +57,7 @@ class ExpiryTest {
     }
 
     private long keptFrom(Retention limits) {
-        return Expiry.keptFrom(rows, Histories.get(rows, 0), limits, millis);
+        return Expiry.keptFrom(rows, Histories.get(rows, 0), limits, List.of(), millis);
     }
 
     private static Retention forMillis(long limit) {
@@ -98,10 +98,12 @@ class ExpiryTest {
         Retention limits = new Retention(2_000, Retention.UNLIMITED, 60_000, 0);
 
         assertThat(keptFrom(limits)).as("the extent that BILLING reads").isEqualTo(4);
-        assertThat(Expiry.pins(rows, Histories.get(rows, 0), limits, millis)).containsExactly(new Pin(BILLING, 5));
+        assertThat(Expiry.pins(rows, Histories.get(rows, 0), limits, List.of(), millis))
+                .containsExactly(new Pin(BILLING, 5));
         execute(new SetPosition(handle, BILLING, 0, 10));
         assertThat(keptFrom(limits)).as("expired for all").isEqualTo(8);
-        assertThat(Expiry.pins(rows, Histories.get(rows, 0), limits, millis)).isEmpty();
+        assertThat(Expiry.pins(rows, Histories.get(rows, 0), limits, List.of(), millis))
+                .isEmpty();
 
         execute(new SetPosition(handle, BILLING, 0, 0));
         millis += 56_000;

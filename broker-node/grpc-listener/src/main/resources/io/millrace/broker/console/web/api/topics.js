@@ -15,8 +15,8 @@ export const TOPIC_SETTINGS = {
     about: 'Delete old records, or keep the latest of each key.',
     options: ['delete', 'compact', 'compact,delete', 'none'],
   },
-  'retain.unconsumed.millis': { about: 'Keeps unconsumed records up to this age.' },
-  'retain.unconsumed.bytes': { about: 'Keeps unconsumed records up to this partition size.' },
+  'retain.unconsumed.millis': { about: 'Keeps unconsumed records up to this age, and no longer for work queues.' },
+  'retain.unconsumed.bytes': { about: 'Keeps unconsumed records up to this partition size, and no more for work queues.' },
   'max.batch.bytes': { kafka: 'max.message.bytes', about: 'Maximum size of a record batch.' },
   'message.id.window.millis': { about: 'Drops a record whose message id was stored within this time.' },
   'timestamp.type': {

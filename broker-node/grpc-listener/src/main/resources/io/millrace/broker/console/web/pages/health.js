@@ -7,7 +7,7 @@ import { isDeadLetter, listQueues } from '../api/queues.js';
 import { hasRight, session } from '../api/session.js';
 import { capitalized, duration, percent, plural, words } from '../format.js';
 import { href } from '../router.js';
-import { NO_COUNTS } from './queues.js';
+import { NO_COUNTS, heldAdvice } from './queues.js';
 import { NEARLY_FULL, listQuotas } from './quotas.js';
 
 /** @import { Finding } from '../components/findings.js' */
@@ -129,6 +129,12 @@ function queueFindings({ name, statistics, paused }, hasDeadLetters, metrics) {
       tab('consumers'),
       `Queue ${name} has ${plural(unacked, 'unacked message')} and no recent acks.`,
       'If a consumer is stuck, disconnect it to requeue its messages.',
+    ),
+    ...report(
+      Number(statistics.heldMillis),
+      tab(Number(statistics.dead) ? 'dead' : 'ready'),
+      `Queue ${name} holds back the retention or compaction of its topic.`,
+      heldAdvice(statistics),
     ),
   ];
 }

@@ -18,7 +18,7 @@ import { link } from '../router.js';
 import { html, when } from '../view.js';
 import { messagesTab } from './messages.js';
 import { queueSettingsTab } from './queue-settings.js';
-import { NO_COUNTS, oldestMillis } from './queues.js';
+import { NO_COUNTS, heldAdvice, oldestMillis } from './queues.js';
 
 /** @import { Queue } from '../api/queues.js' */
 
@@ -164,6 +164,9 @@ export function queuePage(name, signal) {
         NEED_ATTENTION,
       )}
       ${when(!statistics, () => notice(`The counts are unknown. ${NO_COUNTS}`, 'warn'))}
+      ${when(Number(statistics?.heldMillis), () =>
+        notice(`The queue holds back the retention or compaction of its topic. ${heldAdvice(required(statistics))}`, 'warn'),
+      )}
       ${when(current().nativeQueue ? undefined : blocking.value, (message) => blockingNotice(current(), message))}
       ${parkedKeys(current())}
       ${showTabs(pages, { Dead: Number(statistics?.dead) ? count(statistics?.dead) : '' })}`,

@@ -12,6 +12,10 @@ import { html, when } from '../view.js';
 
 export const NO_COUNTS = 'A leader of the queue did not respond.';
 
+/** @param {Api.AmqpQueueStatistics} statistics */
+export const heldAdvice = ({ heldMillis }) =>
+  `Its oldest unfinished or dead message is ${duration(Number(heldMillis))} old. Start its consumers, redrive or discard its dead messages, or delete the queue if it is unused.`;
+
 /** @type {Column<Api.AmqpQueueInfo>[]} */
 export const MESSAGE_COLUMNS = [
   numeric('Ready', (queue) => queue.statistics?.ready),

@@ -1,0 +1,40 @@
+package io.millrace.cli.doctor;
+
+import io.millrace.cli.output.Figures;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.MillraceException;
+import io.millrace.management.QueueStatistics;
+import io.millrace.management.QueueStatus;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Checks whether work queues hold back the retention or compaction of their topics. */
+final class HoldingQueues {
+    private HoldingQueues() {}
+
+    static List<Finding> look(MillraceClient client) {
+        try {
+            return judge(client.amqpQueues().list());
+        } catch (MillraceException e) {
+            return List.of(Finding.warning("queue", "the queues could not be checked: " + e.getMessage(), ""));
+        }
+    }
+
+    private static List<Finding> judge(List<QueueStatus> queues) {
+        List<Finding> findings = new ArrayList<>();
+        for (QueueStatus one : queues) {
+            QueueStatistics statistics = one.statistics();
+            if (statistics != null && statistics.heldMillis() > 0) {
+                findings.add(Finding.warning(
+                        "queue",
+                        "queue " + one.queue().name()
+                                + " holds back the retention or compaction of its topic: its oldest unfinished or dead message is "
+                                + Figures.duration(Duration.ofMillis(statistics.heldMillis())) + " old",
+                        "Start its workers, redrive or purge its dead messages, or delete it if it is unused. To bound the"
+                                + " topic instead, set retain.unconsumed.millis or retain.unconsumed.bytes."));
+            }
+        }
+        return findings;
+    }
+}
