@@ -36,7 +36,7 @@ public final class Bookmark {
 
     /**
      * Returns a bookmark of only the next offsets, by partition. It applies to any topic, such as a mirror or a restored
-     * topic, and detects no truncation.
+     * topic, detects no truncation, and has no time range.
      *
      * @throws InvalidRequestException if there are no offsets, or one is negative
      */
@@ -59,7 +59,7 @@ public final class Bookmark {
         return Collections.unmodifiableMap(offsets);
     }
 
-    /** Returns the text to store: Base64, with at most 36 characters, and 32 more for each partition. */
+    /** Returns the text to store: Base64, with at most 36 characters, and 32 more for each partition, or about 60 with a time range. */
     @Override
     public String toString() {
         return Bookmarks.text(message);

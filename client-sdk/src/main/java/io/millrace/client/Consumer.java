@@ -10,6 +10,7 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.member.PartitionId;
+import io.millrace.protocol.Faults;
 import io.millrace.replay.Bookmarks;
 import io.millrace.replay.ReplayPlanner;
 import io.millrace.replay.Span;
@@ -287,7 +288,8 @@ public final class Consumer implements AutoCloseable {
     /**
      * Sets the position of a partition to that in a bookmark, or to offset 0 if the bookmark lacks the partition.
      *
-     * @throws InvalidRequestException if the bookmark belongs to another topic, or to a deleted one with this name
+     * @throws InvalidRequestException if the bookmark belongs to another topic, to a deleted one with this name, or to a
+     *     replay between other times
      */
     public void seek(TopicPartition partition, Bookmark bookmark) {
         requireAssigned(partition);
@@ -296,10 +298,14 @@ public final class Consumer implements AutoCloseable {
                         bookmark.message, currentImage(partition.topic()).id())) {
             throw Failures.of(Bookmarks.foreign(partition.topic()));
         }
-        session.seek(
-                id(partition),
-                Bookmarks.resumeAt(bookmark.message, partition.partition()),
-                bookmark.message.getTopicId());
+        Mark mark = Bookmarks.resumeAt(bookmark.message, partition.partition());
+        if (!session.span(id(partition)).canSeekTo(mark)) {
+            throw Failures.of(Faults.invalid(
+                    Bookmarks.RESOURCE,
+                    "The bookmark belongs to a replay between two times, which has omitted records before its offsets."
+                            + " Pass it to Replay.from instead of seek."));
+        }
+        session.seek(id(partition), mark, bookmark.message.getTopicId());
     }
 
     /** Seeks to the first record with a timestamp at or after the instant, or to the log end if there is none. */

@@ -52,12 +52,18 @@ public final class Replay {
         return new Bound.Point(Wire.startPoint(place));
     }
 
-    /** Starts at this place in each partition. A time is not a filter: all records after the first match are read. */
+    /**
+     * Starts at this place in each partition. With a time at both ends and no group, the replay returns exactly the records
+     * of that time, in whatever order their timestamps are. A start time alone is the first record at or after that time.
+     */
     public Replay from(StartAt start) {
         return new Replay(topic, partitions, point(start), to, follows, group);
     }
 
-    /** Resumes at a bookmark. A partition that it lacks starts at offset 0. */
+    /**
+     * Resumes at a bookmark. A partition that it lacks starts at offset 0. The bookmark of a replay between two times keeps
+     * the start time, and the replay returns the records up to its own end that were not returned yet.
+     */
     public Replay from(Bookmark start) {
         return new Replay(topic, partitions, new Bound.Marks(start.message), to, follows, group);
     }

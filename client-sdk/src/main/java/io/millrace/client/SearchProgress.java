@@ -13,6 +13,7 @@ import java.util.List;
  * @param unparsedRecords the number of records that may have been missed, because they could not be decoded or are not JSON
  * @param unparsedReason the reason for one of them
  * @param absentPaths the paths of the field conditions that none of the compared records has, which suggests a mistake
+ * @param hasDeleted whether retention or a trim may have deleted records at or after the time of {@link SearchBuilder#since}
  */
 public record SearchProgress(
         State state,
@@ -22,7 +23,8 @@ public record SearchProgress(
         List<OffsetRange> remaining,
         long unparsedRecords,
         String unparsedReason,
-        List<String> absentPaths) {
+        List<String> absentPaths,
+        boolean hasDeleted) {
     public SearchProgress {
         remaining = List.copyOf(remaining);
         absentPaths = List.copyOf(absentPaths);
@@ -53,6 +55,6 @@ public record SearchProgress(
                 wire.getRemainingList().stream().map(OffsetRange::fromWire).toList(),
                 wire.getUnparsed().getCount(),
                 wire.getUnparsed().getReason(),
-                SearchTotals.absentPaths(wire.getUnparsed()));
+                SearchTotals.absentPaths(wire.getUnparsed()), wire.getHasDeleted());
     }
 }

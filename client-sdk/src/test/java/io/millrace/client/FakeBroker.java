@@ -653,11 +653,7 @@ final class FakeBroker implements AutoCloseable {
                         if (each.getPoint().hasOffset()) {
                             var unused = partition.read(each.getPoint().getOffset(), 1); // This checks the bounds.
                         }
-                        response.addAnswers(OffsetAnswer.newBuilder()
-                                .setOffset(resolve(partition, each.getPoint()))
-                                .setLeaderEpoch(partition.lastEpoch())
-                                .setLogStart(partition.logStart())
-                                .setLogEnd(partition.logEnd()));
+                        response.addAnswers(offsetAnswer(partition, each.getPoint()));
                     } catch (FaultException e) {
                         response.addAnswers(OffsetAnswer.newBuilder().setError(faults.encode(e.fault())));
                     }
@@ -666,6 +662,19 @@ final class FakeBroker implements AutoCloseable {
             to.onNext(response.build());
             to.onCompleted();
         }
+    }
+
+    private static OffsetAnswer.Builder offsetAnswer(FakePartition partition, StartPoint point) {
+        OffsetAnswer.Builder answer = OffsetAnswer.newBuilder()
+                .setOffset(resolve(partition, point))
+                .setLeaderEpoch(point.hasOffset() ? partition.epochAt(point.getOffset()) : partition.lastEpoch())
+                .setLogStart(partition.logStart())
+                .setLogEnd(partition.logEnd());
+        if (point.hasTimestampMillis()) {
+            answer.setOlderEnd(partition.olderEnd(point.getTimestampMillis()))
+                    .setHasDeleted(partition.highestDeleted() >= point.getTimestampMillis());
+        }
+        return answer;
     }
 
     private static long resolve(FakePartition partition, StartPoint point) {

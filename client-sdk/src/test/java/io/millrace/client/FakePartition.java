@@ -25,6 +25,7 @@ final class FakePartition {
     private final TreeMap<Integer, Long> epochs = new TreeMap<>();
 
     private long logStart;
+    private long highestDeleted = Long.MIN_VALUE;
     private long logEnd;
     private long shownEnd = Long.MAX_VALUE;
     private long corruptFrom = -1;
@@ -106,6 +107,9 @@ final class FakePartition {
     }
 
     void trimTo(long offset) {
+        records().stream()
+                .filter(each -> each.offset() < offset)
+                .forEach(each -> highestDeleted = Math.max(highestDeleted, each.timestamp()));
         logStart = offset;
         batches.removeIf(each -> each.header().lastOffset() < offset);
     }
@@ -181,6 +185,27 @@ final class FakePartition {
                 .mapToLong(LogRecord::offset)
                 .findFirst()
                 .orElse(logEnd);
+    }
+
+    /** Returns the offset after the last record that is older than a time, but at least that of {@link #offsetAt}. */
+    long olderEnd(long timestamp) {
+        return records().stream()
+                .filter(each -> each.timestamp() < timestamp)
+                .mapToLong(each -> each.offset() + 1)
+                .reduce(offsetAt(timestamp), Math::max);
+    }
+
+    long highestDeleted() {
+        return highestDeleted;
+    }
+
+    /** Returns the epoch of the batch at an offset, or of the last batch before it; -1: there is none. */
+    int epochAt(long offset) {
+        return epochs.entrySet().stream()
+                .filter(epoch -> epoch.getValue() <= offset)
+                .mapToInt(Map.Entry::getKey)
+                .max()
+                .orElse(-1);
     }
 
     long logStart() {

@@ -24,7 +24,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
@@ -48,6 +50,171 @@ class ReplayModelTest {
                 run.step();
             }
             run.finish();
+        }
+    }
+
+    @Seeds(40)
+    @AlsoNightly
+    void returnsWhatAFilterOfTheTimestampsReturns(long seed) throws IOException {
+        try (FakeCluster cluster = new FakeCluster()) {
+            TimedRun run = new TimedRun(cluster, new SplittableRandom(seed));
+            for (int i = 0; i < 60; i++) {
+                run.step();
+            }
+            run.catchUp();
+        }
+    }
+
+    @Test
+    void aLaterEndTimeDoesNotHideATruncation() throws IOException {
+        try (FakeCluster cluster = new FakeCluster();
+                Consumer consumer = cluster.connect().newConsumer()) {
+            cluster.create(1);
+            LongStream.of(10, 11, 12).forEach(time -> append(cluster, 0, time));
+            consumer.replay(Replay.of("t").from(time(10)).to(time(20)));
+            while (!consumer.progress().isCaughtUp()) {
+                consumer.poll(LONG_POLL);
+            }
+            Bookmark saved = consumer.bookmark();
+            cluster.brokers.get(0).with("t", 0, log -> log.truncate(1));
+            cluster.lead(0, 2);
+            append(cluster, 0, 21, 22, 23);
+
+            consumer.replay(Replay.of("t").from(saved).to(time(30)));
+
+            assertThatThrownBy(() -> consumer.poll(Duration.ofSeconds(30)))
+                    .isInstanceOfSatisfying(OffsetOutOfRangeException.class, e -> assertThat(e.lostFrom()).isOne());
+            assertThatThrownBy(() -> consumer.seek(new TopicPartition("t", 0), saved))
+                    .hasMessageContaining("Replay.from");
+        }
+    }
+
+    private static StartAt time(long millis) {
+        return StartAt.time(Instant.ofEpochMilli(millis));
+    }
+
+    private static void append(FakeCluster cluster, int partition, long... times) {
+        BatchBuilder batch = new BatchBuilder(1024);
+        LongStream.of(times).forEach(time -> batch.append(time, null, new byte[100]));
+        byte[] bytes = ByteString.copyFrom(batch.build(Compression.NONE)).toByteArray();
+        cluster.brokers.get(0).with("t", partition, log -> log.append(bytes, cluster.state.leader("t", partition).epoch()));
+    }
+
+    /** A replay between two times of timestamps in any order. It resumes at its bookmark, with the same or another end. */
+    private static final class TimedRun {
+        private static final int TIMES = 100;
+
+        private final FakeCluster cluster;
+        private final SplittableRandom random;
+        private final MillraceClient client;
+        private final long from;
+        private final List<Written> written = new ArrayList<>();
+        private final Set<Written> returned = new HashSet<>();
+
+        /** The records whose loss was reported. */
+        private final Set<Written> lost = new HashSet<>();
+
+        private List<Written> expected = List.of();
+        private long to;
+        private Consumer consumer;
+
+        private record Written(int partition, long offset, long timestamp) {}
+
+        TimedRun(FakeCluster cluster, SplittableRandom random) {
+            this.cluster = cluster;
+            this.random = random;
+            this.client = cluster.connect();
+            this.consumer = client.newConsumer();
+            this.from = random.nextInt(TIMES / 2);
+            cluster.create(random.nextInt(1, 3));
+            for (int i = 0; i < 6; i++) {
+                write(random.nextInt(cluster.partitions()));
+            }
+            trim(0);
+            endAtSomeTime(Replay.of("t").from(time(from)));
+        }
+
+        void step() {
+            int partition = random.nextInt(cluster.partitions());
+            switch (random.nextInt(20)) {
+                case 0, 1, 2, 3, 4 -> write(partition);
+                case 5 -> trim(partition);
+                case 6 -> cluster.lead(partition, random.nextInt(1, 3));
+                case 7, 8, 9 -> resume();
+                case 10, 11 -> catchUp();
+                default -> poll(SHORT_POLL);
+            }
+        }
+
+        private void write(int partition) {
+            long[] times = random.longs(random.nextInt(1, 6), 0, TIMES).toArray();
+            for (int i = 0; i < times.length; i++) {
+                written.add(new Written(partition, cluster.logEnd(partition) + i, times[i]));
+            }
+            append(cluster, partition, times);
+        }
+
+        private void trim(int partition) {
+            long start = cluster.logStart(partition);
+            cluster.trim(partition, Math.min(cluster.logEnd(partition), start + random.nextInt(3)));
+        }
+
+        private void resume() {
+            Replay resumed = Replay.of("t").from(Bookmark.parse(consumer.bookmark().toString()));
+            switch (random.nextInt(6)) {
+                case 0, 1 -> start(resumed.to(consumer.progress().end()));
+                case 2 -> {
+                    to = Long.MAX_VALUE;
+                    expected = inRange();
+                    start(resumed);
+                }
+                default -> endAtSomeTime(resumed);
+            }
+        }
+
+        private void endAtSomeTime(Replay replay) {
+            to = random.nextLong(from + 1, TIMES + 1);
+            expected = inRange();
+            start(replay.to(time(to)));
+        }
+
+        private List<Written> inRange() {
+            return written.stream()
+                    .filter(each -> each.timestamp >= from && each.timestamp < to)
+                    .toList();
+        }
+
+        private void start(Replay replay) {
+            consumer.close();
+            consumer = client.newConsumer(ConsumerConfig.builder()
+                    .maxPollRecords(random.nextInt(1, 6))
+                    .maxWait(Duration.ofMillis(20))
+                    .build());
+            consumer.replay(replay);
+        }
+
+        private void poll(Duration timeout) {
+            try {
+                for (ConsumerRecord each : consumer.poll(timeout)) {
+                    Written record = new Written(each.partition(), each.offset(), each.timestampMillis());
+                    assertThat(expected).contains(record);
+                    assertThat(returned.add(record)).as("%s is new", record).isTrue();
+                }
+            } catch (OffsetOutOfRangeException e) {
+                int partition = e.topicPartition().partition();
+                assertThat(e.logStart()).isBetween(1L, cluster.logStart(partition));
+                written.stream()
+                        .filter(each -> each.partition == partition && each.offset < e.logStart())
+                        .forEach(lost::add);
+                consumer.seek(e.topicPartition(), e.logStart());
+            }
+        }
+
+        void catchUp() {
+            while (!consumer.progress().isCaughtUp()) {
+                poll(LONG_POLL);
+            }
+            assertThat(expected).allMatch(each -> returned.contains(each) || lost.contains(each));
         }
     }
 

@@ -8,7 +8,9 @@ import static org.awaitility.Awaitility.await;
 import com.google.common.collect.ImmutableList;
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
+import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.MetadataUtils;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
@@ -30,6 +32,7 @@ import io.millrace.testing.FullStage;
 import io.millrace.v1.ErrorCode;
 import io.millrace.v1.ReadRequest;
 import io.millrace.v1.StartPoint;
+import io.millrace.v1.SubscribeRequest;
 import io.millrace.v1.SubscribeResponse;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -41,6 +44,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -207,21 +211,84 @@ final class ReplaysTest {
     }
 
     @Test
-    void readsBetweenTimesAndWarnsOfATrimmedStart() {
+    void readsBetweenTimesAndFailsIfRecordsOfThatTimeAreDeleted() {
         write(0, 10);
-        ReadRequest.Builder request = fromStart().setTo(StartPoint.newBuilder().setTimestampMillis(7_000));
-        request.getBaseBuilder().getFromBuilder().setTimestampMillis(3_000);
-        Replay replay = Replay.of(topic)
-                .from(StartAt.time(Instant.ofEpochSecond(3)))
-                .to(StartAt.time(Instant.ofEpochSecond(7)));
-        String options = "--from time:1970-01-01T00:00:03Z --to time:1970-01-01T00:00:07Z --progress";
-        assertRange(replay, request, options, "3", "4", "5", "6");
-        assertThat(consume(options).err()).contains("100 %", "caught up").doesNotContain("warning");
+        assertBetween(3, 7, "3", "4", "5", "6");
+        assertThat(consume(options(3, 7) + " --progress").err()).contains("100 %", "caught up").doesNotContain("warning");
+        assertThat(read(request(3, 7)).get(0).getRemaining()).as("the offsets to read").isEqualTo(4);
+
+        client.admin().trimTopic(topic, Map.of(0, 2L, 1, 1L));
+        assertBetween(3, 7, "3", "4", "5", "6");
+        assertThat(search(3).err()).doesNotContain("incomplete");
 
         client.admin().trimTopic(topic, Map.of(1, 2L));
-        assertRange(replay, request, options, "4", "5", "6");
-        assertThat(consume(options).err()).contains("may be incomplete", "partition 1");
-        assertThat(read(request).get(0).getWarnings(0)).contains("may be incomplete");
+        assertRefused(replay(3, 7), request(3, 7), options(3, 7), ErrorCode.OFFSET_OUT_OF_RANGE);
+        assertRefused(replay(1, 2), request(1, 2), options(1, 2), ErrorCode.OFFSET_OUT_OF_RANGE);
+        assertThatThrownBy(() -> read(request(3, 7))).hasMessageContaining("time range is incomplete");
+        assertThatThrownBy(() -> subscribe(request(3, 7).getBaseBuilder().setStopAtEnd(true)))
+                .hasMessageContaining("time range is incomplete");
+        assertThat(consume(options(3, 7) + " --skip-lost").lines()).containsExactlyInAnyOrder("4", "5", "6");
+        assertThat(search(3).err()).contains("time range is incomplete");
+        assertBetween(4, 7, "4", "5", "6");
+    }
+
+    @Test
+    void readsBetweenTimesWhoseRecordsAreOutOfOrder() {
+        IntStream.of(1, 50, 3, 8, 4, 2, 9, 5, 7)
+                .forEach(i -> producer.send(record(0, String.valueOf(i)).atTime(i * 1_000L)).join());
+        assertBetween(3, 7, "3", "4", "5");
+        assertThat(search(5).lines()).containsExactly("50", "8", "9", "5", "7");
+
+        String store = " --bookmark " + directory.resolve("position");
+        assertThat(consume(options(3, 7) + store + " --max 2").lines()).containsExactly("3", "4");
+        assertThat(consume(options(3, 7) + store).lines()).containsExactly("5");
+        assertThat(consume(options(3, 9) + store).lines()).containsExactly("8", "7");
+        assertThat(consume(store.strip()).lines()).containsExactly("50", "9");
+        assertThat(values(read(request(3, 9).setResume(merged(read(request(3, 7)))))))
+                .containsExactly("8", "7");
+    }
+
+    private Replay replay(int from, int to) {
+        return Replay.of(topic).from(StartAt.time(Instant.ofEpochSecond(from))).to(StartAt.time(Instant.ofEpochSecond(to)));
+    }
+
+    private ReadRequest.Builder request(int from, int to) {
+        ReadRequest.Builder request = fromStart().setTo(StartPoint.newBuilder().setTimestampMillis(to * 1_000L));
+        request.getBaseBuilder().getFromBuilder().setTimestampMillis(from * 1_000L);
+        return request;
+    }
+
+    private static String options(int from, int to) {
+        return "--from time:" + Instant.ofEpochSecond(from) + " --to time:" + Instant.ofEpochSecond(to);
+    }
+
+    private void assertBetween(int from, int to, String... expected) {
+        assertRange(replay(from, to), request(from, to), options(from, to), expected);
+    }
+
+    private CliTool.Run search(int since) {
+        return cli.run("search", topic, "--since", Instant.ofEpochSecond(since).toString(), "--format", "value");
+    }
+
+    private List<SubscribeResponse> subscribe(SubscribeRequest.Builder request) {
+        Metadata forward = new Metadata();
+        forward.put(Metadata.Key.of("millrace-forward", Metadata.ASCII_STRING_MARSHALLER), "true");
+        return ImmutableList.copyOf(cluster.broker(2)
+                .fetch()
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(forward))
+                .subscribe(request.build()));
+    }
+
+    @Test
+    void aReadWithoutAStartBeginsAtTheLogStart() {
+        write(0, 4);
+        ReadRequest.Builder request = whole();
+        request.getBaseBuilder().clearFrom();
+
+        assertThat(values(read(request))).hasSize(4);
+        assertThat(values(subscribe(request.getBaseBuilder().clone().setStopAtEnd(true)))).hasSize(4);
+        request.clearTo().getBaseBuilder().setLimit(4).setFrom(StartPoint.getDefaultInstance());
+        assertThat(values(read(request))).hasSize(4);
     }
 
     @Test

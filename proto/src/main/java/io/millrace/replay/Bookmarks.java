@@ -16,7 +16,7 @@ import java.util.TreeMap;
 /** Builds, checks and encodes bookmarks. Invalid input is a {@link FaultException}. */
 public final class Bookmarks {
     /** The text of a bookmark of the largest possible topic is shorter. */
-    public static final int MAX_CHARS = 4 << 20;
+    public static final int MAX_CHARS = 8 << 20;
 
     /** The log start, wherever that is when the partition is read. */
     public static final Mark START = Mark.getDefaultInstance();
@@ -95,6 +95,9 @@ public final class Bookmarks {
         bookmark.getMarksMap().forEach((partition, mark) -> {
             if (partition < 0 || mark.getNext() < 0) {
                 throw invalid("it has a negative partition or offset");
+            }
+            if (mark.getTimes().getEarlierCount() > TimeFilter.MAX_RUNS) {
+                throw invalid("it has more than " + TimeFilter.MAX_RUNS + " unfinished runs");
             }
         });
     }

@@ -10,7 +10,7 @@ import java.util.Map;
 /**
  * The offsets that a replay reads in a topic.
  *
- * @param warnings why the replay may lack records that its user expects
+ * @param warnings what the user of the replay should know
  */
 public record ReplayPlan(ByteString topicId, List<Span> spans, List<String> warnings) {
     /** The warning if a log start has risen between the plan and the first fetch. */
@@ -21,7 +21,7 @@ public record ReplayPlan(ByteString topicId, List<Span> spans, List<String> warn
     /** Returns where the replay is caught up. */
     public Bookmark end() {
         Map<Integer, Mark> marks = new HashMap<>();
-        spans.forEach(span -> marks.put(span.partition(), span.to()));
+        spans.forEach(span -> marks.put(span.partition(), span.end()));
         return Bookmarks.of(topicId, marks);
     }
 }

@@ -9,8 +9,11 @@ import io.millrace.v1.OffsetQuery;
 import io.millrace.v1.StartPoint;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -35,45 +38,51 @@ public record ReplayPlanner(
                 Bookmarks.checkFor(marks.bookmark(), topic, topicId, partitionCount);
             }
         }
-        if (from instanceof Bound.Point first
-                && to instanceof Bound.Point last
-                && first.point().hasTimestampMillis()
-                && last.point().hasTimestampMillis()
-                && last.point().getTimestampMillis() < first.point().getTimestampMillis()) {
+        TimeFilter times = TimeFilter.of(from, to);
+        if (times != null && times.toMillis() < times.fromMillis()) {
             throw endBeforeStart(
-                    "topic/" + topic,
-                    Instant.ofEpochMilli(first.point().getTimestampMillis()),
-                    Instant.ofEpochMilli(last.point().getTimestampMillis()));
+                    "topic/" + topic, Instant.ofEpochMilli(times.fromMillis()), Instant.ofEpochMilli(times.toMillis()));
         }
+    }
+
+    /**
+     * Where a partition starts.
+     *
+     * @param hasDeleted whether records of the replay's time are gone. The mark is then at offset 0, so that the first fetch
+     *     reports the loss, and the reader can continue as after any other
+     */
+    private record Start(Mark mark, boolean hasDeleted) {
+        static final Start DELETED = new Start(Bookmarks.mark(0, -1), true);
     }
 
     /** @param to null: the replay follows the log, and is caught up at its present end */
     public ReplayPlan plan(List<Integer> partitions, Bound from, @Nullable Bound to) {
         check(from, to);
+        TimeFilter times = TimeFilter.of(from, to);
         // In this order, a growing log cannot put the end before the start.
         List<OffsetAnswer> logs = find(partitions, Bound.END.point());
-        List<Mark> firsts = marks(partitions, from, logs, false);
-        List<Mark> lasts = marks(partitions, to == null ? Bound.END : to, logs, true);
+        List<Start> starts = starts(partitions, from, times, logs);
+        List<Mark> ends = ends(partitions, to == null ? Bound.END : to, times != null, logs);
         List<Span> spans = new ArrayList<>();
-        List<Integer> trimmed = new ArrayList<>();
         List<Integer> unstable = new ArrayList<>();
         for (int i = 0; i < partitions.size(); i++) {
+            int partition = partitions.get(i);
             OffsetAnswer log = logs.get(i);
-            Span span = span(partitions.get(i), log, from, firsts.get(i), to, lasts.get(i));
-            spans.add(span);
-            if (isAtTrimmedStart(from, span.from(), log)
-                    || isAtTrimmedStart(to, span.to(), log)
-                    || (!firsts.get(i).hasNext() && span.stop() < log.getLogStart())) {
-                trimmed.add(span.partition());
-            }
+            Start start = starts.get(i);
+            Span span = span(partition, log, from, start.mark(), to, ends.get(i), times != null);
+            spans.add(span.with(
+                    times != null && from instanceof Bound.Marks marks
+                            ? times.after(withEpoch(Bookmarks.resumeAt(marks.bookmark(), partition), log), span.from().getNext())
+                            : times,
+                    start.hasDeleted()));
             if (!readsUncommitted
                     && log.getOffset() < log.getLogEnd()
                     && span.to().getNext()
                             > Math.max(log.getOffset(), span.from().getNext())) {
-                unstable.add(span.partition());
+                unstable.add(partition);
             }
         }
-        return new ReplayPlan(topicId, spans, warnings(trimmed, unstable));
+        return new ReplayPlan(topicId, spans, warnings(unstable));
     }
 
     /** The offset of a time does not depend on which transactions are open. */
@@ -86,46 +95,94 @@ public record ReplayPlanner(
                         .build());
     }
 
-    private static boolean isAtTrimmedStart(@Nullable Bound bound, Mark mark, OffsetAnswer log) {
+    private List<String> warnings(List<Integer> unstable) {
+        return unstable.isEmpty()
+                ? List.of()
+                : List.of("The replay of topic " + topic + " waits until an open transaction ends in partition "
+                        + unstable.get(0) + (unstable.size() > 1 ? " and " + (unstable.size() - 1) + " more" : "") + ".");
+    }
+
+    private List<OffsetAnswer> find(List<Integer> partitions, Bound bound, List<OffsetAnswer> logs) {
         return bound instanceof Bound.Point at
-                && at.point().hasTimestampMillis()
-                && log.getLogStart() > 0
-                && mark.getNext() <= log.getLogStart();
-    }
-
-    private List<String> warnings(List<Integer> trimmed, List<Integer> unstable) {
-        List<String> warnings = new ArrayList<>();
-        if (!trimmed.isEmpty()) {
-            warnings.add("The replay of topic " + topic
-                    + " may be incomplete: its range begins before the oldest retained record of " + named(trimmed)
-                    + ". Earlier records have been deleted.");
-        }
-        if (!unstable.isEmpty()) {
-            warnings.add("The replay of topic " + topic + " waits until an open transaction ends in " + named(unstable)
-                    + ".");
-        }
-        return List.copyOf(warnings);
-    }
-
-    private static String named(List<Integer> partitions) {
-        return "partition " + partitions.get(0)
-                + (partitions.size() > 1 ? " and " + (partitions.size() - 1) + " more" : "");
-    }
-
-    private List<Mark> marks(List<Integer> partitions, Bound bound, List<OffsetAnswer> logs, boolean isEnd) {
-        List<OffsetAnswer> found = bound instanceof Bound.Point at
                         && (at.point().hasOffset() || at.point().hasTimestampMillis())
                 ? find(partitions, at.point())
                 : logs;
-        if (isEnd
-                && bound instanceof Bound.Point at
-                && at.point().hasTimestampMillis()
-                && found.stream().anyMatch(ReplayPlanner::stoppedAtTransaction)) {
+    }
+
+    private List<Start> starts(
+            List<Integer> partitions, Bound from, @Nullable TimeFilter times, List<OffsetAnswer> logs) {
+        List<OffsetAnswer> found = find(partitions, from, logs);
+        Map<Integer, OffsetAnswer> omitted =
+                times != null && from instanceof Bound.Marks marks ? omitted(partitions, marks, times) : Map.of();
+        boolean startsAtTime = Bound.millis(from) != null && (times == null || times.fromMillis() < times.toMillis());
+        List<Start> starts = new ArrayList<>();
+        for (int i = 0; i < partitions.size(); i++) {
+            int partition = partitions.get(i);
+            Mark mark = mark(partition, from, found.get(i));
+            OffsetAnswer earlier = omitted.get(partition);
+            if (earlier != null ? hasDeleted(earlier) : startsAtTime && hasDeleted(found.get(i))) {
+                starts.add(Start.DELETED);
+                continue;
+            }
+            // A truncated mark stays where it is, so that its fetch reports the truncation.
+            if (earlier != null && earlier.getOffset() < mark.getNext() && !isTruncated(partition, mark, logs.get(i))) {
+                mark = Bookmarks.mark(earlier.getOffset(), Bookmarks.epoch(mark));
+            }
+            starts.add(new Start(withEpoch(mark, logs.get(i)), false));
+        }
+        return starts;
+    }
+
+    /** Finds the first record that was too late for the previous run, in each partition whose end time is later now. */
+    private Map<Integer, OffsetAnswer> omitted(List<Integer> partitions, Bound.Marks resumed, TimeFilter times) {
+        Map<Long, List<Integer>> byEnd = partitions.stream()
+                .collect(Collectors.groupingBy(partition -> TimeFilter.toMillis(
+                        Bookmarks.resumeAt(resumed.bookmark(), partition).getTimes())));
+        Map<Integer, OffsetAnswer> omitted = new HashMap<>();
+        byEnd.forEach((end, some) -> {
+            if (end < times.toMillis()) {
+                List<OffsetAnswer> found = find(
+                        some, StartPoint.newBuilder().setTimestampMillis(end).build());
+                IntStream.range(0, some.size()).forEach(i -> omitted.put(some.get(i), found.get(i)));
+            }
+        });
+        return omitted;
+    }
+
+    /** A broker before release 0.6 does not know the deleted timestamps. */
+    private static boolean hasDeleted(OffsetAnswer atTime) {
+        return atTime.hasHasDeleted()
+                ? atTime.getHasDeleted()
+                : atTime.getLogStart() > 0 && atTime.getOffset() <= atTime.getLogStart();
+    }
+
+    private boolean isTruncated(int partition, Mark mark, OffsetAnswer log) {
+        if (mark.getNext() > log.getLogEnd()) {
+            return true;
+        }
+        StartPoint last = StartPoint.newBuilder().setOffset(mark.getNext() - 1).build();
+        return mark.hasLastEpoch()
+                && mayBeLost(mark, log)
+                && find(List.of(partition), last).get(0).getLeaderEpoch() > mark.getLastEpoch();
+    }
+
+    /** With a filter, an end time is after the last older record. Otherwise it is at the first record that is not older. */
+    private List<Mark> ends(List<Integer> partitions, Bound to, boolean filters, List<OffsetAnswer> logs) {
+        List<OffsetAnswer> found = find(partitions, to, logs);
+        if (Bound.millis(to) != null && found.stream().anyMatch(ReplayPlanner::stoppedAtTransaction)) {
             throw Faults.olderBroker("topic/" + topic, "find an end time behind an open transaction");
         }
         return IntStream.range(0, partitions.size())
-                .mapToObj(i -> withEpoch(mark(partitions.get(i), bound, found.get(i)), logs.get(i)))
+                .mapToObj(i -> withEpoch(
+                        filters && Bound.millis(to) != null
+                                ? Bookmarks.mark(olderEnd(found.get(i)), -1)
+                                : mark(partitions.get(i), to, found.get(i)),
+                        logs.get(i)))
                 .toList();
+    }
+
+    private static long olderEnd(OffsetAnswer atTime) {
+        return atTime.hasOlderEnd() ? atTime.getOlderEnd() : atTime.getLogEnd();
     }
 
     private static boolean stoppedAtTransaction(OffsetAnswer atTime) {
@@ -146,12 +203,12 @@ public record ReplayPlanner(
 
     /** Gives a mark without an epoch that of the log's end. The records after any later truncation have a higher one. */
     private static Mark withEpoch(Mark mark, OffsetAnswer log) {
-        return mark.hasNext() && Bookmarks.epoch(mark) < 0 && mark.getNext() <= log.getOffset()
-                ? Bookmarks.mark(mark.getNext(), log.getLeaderEpoch())
+        return mark.hasNext() && Bookmarks.epoch(mark) < 0 && mark.getNext() <= log.getOffset() && log.getLeaderEpoch() >= 0
+                ? mark.toBuilder().setLastEpoch(log.getLeaderEpoch()).build()
                 : mark;
     }
 
-    private Span span(int partition, OffsetAnswer log, Bound from, Mark first, @Nullable Bound to, Mark last) {
+    private Span span(int partition, OffsetAnswer log, Bound from, Mark first, @Nullable Bound to, Mark last, boolean filters) {
         boolean stops = to != null;
         boolean isPresentEnd =
                 to == null || (to instanceof Bound.Point at && at.point().hasEnd());
@@ -176,10 +233,11 @@ public record ReplayPlanner(
         if (start.getNext() == end.getNext() || (isStored && start.getNext() > log.getLogEnd())) {
             return new Span(partition, start, false, end, stops, isStored && mayBeLost(start, log));
         }
-        if (isPresentEnd || from instanceof Bound.Committed) {
+        // An end time with a filter only says where the search for records can stop.
+        if (isPresentEnd || from instanceof Bound.Committed || (filters && Bound.millis(to) != null)) {
             return new Span(partition, start, false, start, stops, isStored && mayBeLost(start, log));
         }
-        if (!first.hasNext() || isAtTrimmedStart(from, start, log)) {
+        if (!first.hasNext() || (Bound.millis(from) != null && start.getNext() <= log.getLogStart())) {
             return new Span(partition, end, false, end, true, false); // The whole range has expired.
         }
         throw endBeforeStart(

@@ -3,7 +3,10 @@ package io.millrace.replay;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.record.BatchHeader;
+import io.millrace.record.BatchReader;
 import io.millrace.v1.Mark;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The offsets that a replay reads in one partition.
@@ -12,8 +15,26 @@ import io.millrace.v1.Mark;
  * @param to where the partition is caught up
  * @param stops whether reading ends there
  * @param needsFetch whether only a fetch can show that {@code from} is still valid, although there is nothing to read
+ * @param times null: the replay returns all records at these offsets
+ * @param hasDeleted whether the span begins before the log start because records of its time were deleted
  */
-public record Span(int partition, Mark from, boolean isFromStart, Mark to, boolean stops, boolean needsFetch) {
+public record Span(
+        int partition,
+        Mark from,
+        boolean isFromStart,
+        Mark to,
+        boolean stops,
+        boolean needsFetch,
+        @Nullable TimeFilter times,
+        boolean hasDeleted) {
+    public Span(int partition, Mark from, boolean isFromStart, Mark to, boolean stops, boolean needsFetch) {
+        this(partition, from, isFromStart, to, stops, needsFetch, null, false);
+    }
+
+    Span with(@Nullable TimeFilter filter, boolean lacksRecords) {
+        return new Span(partition, from, isFromStart, to, stops, needsFetch, filter, lacksRecords);
+    }
+
     /** Returns a span without an end, which is caught up from the beginning. */
     public static Span endless(int partition, long from) {
         return new Span(partition, Bookmarks.mark(from, -1), false, Bookmarks.mark(0, -1), false, false);
@@ -23,6 +44,42 @@ public record Span(int partition, Mark from, boolean isFromStart, Mark to, boole
     public static Span fromStart(int partition) {
         Mark zero = Bookmarks.mark(0, -1);
         return new Span(partition, zero, true, zero, false, false);
+    }
+
+    /** Returns whether the replay returns a record that it reads. */
+    public boolean includes(BatchReader record, int epoch) {
+        return times == null || times.includes(record.offset(), record.timestamp(), epoch);
+    }
+
+    /** Returns the mark of a position in this span. */
+    public Mark mark(long next, int epoch) {
+        Mark mark = Bookmarks.mark(next, epoch);
+        return times == null ? mark : mark.toBuilder().setTimes(times.at(next)).build();
+    }
+
+    /** Returns the mark at which another replay ends as this one does. */
+    Mark end() {
+        Mark.Builder end = to.toBuilder().clearTimes();
+        if (times != null) {
+            end.setTimes(times.at(to.getNext()).toBuilder().clearEarlier());
+        }
+        return end.build();
+    }
+
+    /** Returns whether a reader of this span can continue at a mark without missing records that its replay has omitted. */
+    public boolean canSeekTo(Mark mark) {
+        return !mark.hasTimes() || mark.getTimes().equals(mark(mark.getNext(), -1).getTimes());
+    }
+
+    /** Explains the fault of a fetch at an offset in terms of time, if that is its cause. */
+    public Fault explained(Fault fault, long offset) {
+        if (!hasDeleted || !fault.startsAfter(offset) || offset != from.getNext()) {
+            return fault;
+        }
+        String message = "the replay's time range is incomplete, because retention or a trim has deleted records that are"
+                + " not older than its start. Choose a later start, or continue at the log start, offset "
+                + ((Fault.OffsetRange) Objects.requireNonNull(fault.detail())).logStart();
+        return new Fault(fault.code(), message, fault.resource(), fault.effect(), fault.detail());
     }
 
     /** Returns the first offset that is never read. */

@@ -66,6 +66,9 @@ final class SearchRun {
                     .println("skipped " + Figures.count(end.unparsedRecords(), "record")
                             + " that could not be parsed, for example: " + Legible.text(end.unparsedReason()));
         }
+        if (end.hasDeleted()) {
+            terminal.err().println("the time range is incomplete: retention or a trim has deleted records that are not older than --since");
+        }
         for (String path : end.absentPaths()) {
             terminal.err()
                     .println("none of the compared records has the field " + Legible.text(path) + "; check its path");

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decodes fetched batches into records, as many at a time as are requested. It reads them in the array
- * that the network has filled. It verifies the CRC of each batch again. It never returns control batches, or records
- * below the position or from the stop on. Owned by the polling thread.
+ * that the network has filled. It verifies the CRC of each batch again. It never returns control batches, records
+ * below the position or from the stop on, or those outside the times of a replay. Owned by the polling thread.
  */
 final class ChunkDecoder {
     private BatchReader reader = new BatchReader(DecodeLimits.DEFAULT);
@@ -101,9 +101,11 @@ final class ChunkDecoder {
                         && reader.offset() < stop) {
                     long offset = reader.offset();
                     if (offset >= next) {
-                        sink.record(id, reader, epoch);
+                        if (span.includes(reader, epoch)) {
+                            sink.record(id, reader, epoch);
+                            count++;
+                        }
                         next = offset + 1;
-                        count++;
                         decodedBytes += reader.recordBytes();
                     }
                 }

@@ -143,7 +143,7 @@ record FetchAnswers(
             Fault named = fault.code() == ErrorCode.OFFSET_OUT_OF_RANGE
                     ? new Fault(fault.code(), fault.message(), id.toString(), fault.effect(), fault.detail())
                     : fault;
-            report(lane, partition, named, now);
+            report(lane, partition, partition.span().explained(named, partition.fetchOffset()), now);
         }
     }
 

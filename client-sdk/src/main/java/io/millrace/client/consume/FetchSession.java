@@ -163,6 +163,15 @@ public final class FetchSession implements AutoCloseable {
         }
     }
 
+    public Span span(PartitionId id) {
+        lock.lock();
+        try {
+            return of(id).span();
+        } finally {
+            lock.unlock();
+        }
+    }
+
     /** Returns the ID of the topic to which the position belongs; {@code current} if no request has named one. */
     public ByteString topicId(PartitionId id, ByteString current) {
         lock.lock();

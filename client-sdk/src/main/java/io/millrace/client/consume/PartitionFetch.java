@@ -118,7 +118,7 @@ final class PartitionFetch {
 
     /** A replay stores the offset of its start, so that it reports records that expire before it resumes. */
     Mark mark() {
-        return atStart && replayedTopicId == null ? Bookmarks.START : Bookmarks.mark(position, leaderEpoch);
+        return atStart && replayedTopicId == null ? Bookmarks.START : span.mark(position, leaderEpoch);
     }
 
     PartitionId id() {

@@ -35,6 +35,7 @@ import io.millrace.broker.rpc.group.HostedMember;
 import io.millrace.broker.rpc.transport.RequestMemory;
 import io.millrace.broker.rpc.transport.Transport;
 import io.millrace.replication.Isolation;
+import io.millrace.replication.TimeBounds;
 import io.millrace.schemas.decode.RecordDecoder;
 import io.millrace.schemas.registry.SchemaRegistry;
 import io.millrace.v1.DecodeRequest;
@@ -122,10 +123,22 @@ public final class FetchService implements FetchServiceGrpc.AsyncService, Bindab
     }
 
     private StreamObserver<FetchRequest> openFetch(StreamObserver<FetchReply> responses) {
-        FetchStream stream =
-                new FetchStream(reads(others(), true), errors, gate, (ServerCallStreamObserver<FetchReply>) responses);
+        FetchStream stream = new FetchStream(
+                reads(others(), true).compose(FetchService::withIsolation),
+                errors,
+                gate,
+                (ServerCallStreamObserver<FetchReply>) responses);
         stream.begin();
         return stream;
+    }
+
+    /** Sets the default in the request, because a leader of release 0.5 to which it is forwarded has another one. */
+    private static FetchRequest withIsolation(FetchRequest request) {
+        return request.hasIsolation()
+                ? request
+                : request.toBuilder()
+                        .setIsolation(io.millrace.v1.Isolation.READ_COMMITTED)
+                        .build();
     }
 
     /** Returns what creates the reads of the call that runs on this thread. Other threads of the call may use it. */
@@ -156,7 +169,7 @@ public final class FetchService implements FetchServiceGrpc.AsyncService, Bindab
 
     @Override
     public void subscribe(SubscribeRequest base, StreamObserver<SubscribeResponse> responses) {
-        ReadRequest request = ReadRequest.newBuilder().setBase(base).build();
+        ReadRequest request = ReadRequests.of(base);
         serve(
                 request,
                 topic -> subscription(topic, request, begin(topic, request).partitions()),
@@ -310,13 +323,22 @@ public final class FetchService implements FetchServiceGrpc.AsyncService, Bindab
     }
 
     private OffsetAnswer answer(OffsetQuery query) {
+        Partitions.Place place = core.partitions().place(Callers.current(), null, query.getTopic(), query.getPartition());
         Fetches.FoundOffset found = core.fetches()
                 .tryFind(
-                        core.partitions().place(Callers.current(), null, query.getTopic(), query.getPartition()),
+                        place,
                         StartPoints.of(query.getPoint(), new Fetches.StartPoint.AtEnd()),
                         query.getUncommitted() ? Isolation.UNCOMMITTED : Isolation.COMMITTED);
-        return OffsetAnswer.newBuilder()
-                .setOffset(found.offset())
+        OffsetAnswer.Builder answer = OffsetAnswer.newBuilder();
+        if (query.getPoint().hasTimestampMillis()) {
+            TimeBounds bounds =
+                    place.shard().timeBounds(place.id(), query.getPoint().getTimestampMillis(), found.offset());
+            answer.setHasDeleted(bounds.hasDeleted());
+            if (query.getUncommitted()) {
+                answer.setOlderEnd(bounds.olderEnd());
+            }
+        }
+        return answer.setOffset(found.offset())
                 .setTimestampMillis(found.timestampMillis())
                 .setLeaderEpoch(found.leaderEpoch())
                 .setLogStart(found.status().logStart())

@@ -199,7 +199,7 @@ final class FetchSubscription implements StreamedRead<SubscribeResponse> {
         if (!mayPass
                 || partition.failed(deadlines.nanos().getAsLong())
                         > deadlines.standard().toNanos()) {
-            failure = SubscribeStart.explained(fault);
+            failure = SubscribeStart.explained(partition.span().explained(fault, partition.next()));
         }
     }
 }

@@ -66,7 +66,19 @@ final class ReadRequests {
         if (request.getResume().getSerializedSize() > 0) {
             return new Bound.Marks(request.getResume());
         }
-        return request.getBase().hasFrom() ? new Bound.Point(request.getBase().getFrom()) : Bound.END;
+        return hasFrom(request.getBase()) ? new Bound.Point(request.getBase().getFrom()) : Bound.START;
+    }
+
+    /** Returns the request for a Subscribe call. Without a start, an end and a group, it has only new records. */
+    static ReadRequest of(SubscribeRequest base) {
+        boolean isTail = !hasFrom(base) && !base.getStopAtEnd() && base.getGroup().isEmpty();
+        return ReadRequest.newBuilder()
+                .setBase(isTail ? base.toBuilder().setFrom(Bound.END.point()).build() : base)
+                .build();
+    }
+
+    private static boolean hasFrom(SubscribeRequest base) {
+        return base.getFrom().getPointCase() != StartPoint.PointCase.POINT_NOT_SET;
     }
 
     /** Returns null if the stream has no end. */

@@ -139,6 +139,7 @@ final class RecordSearch implements StreamedRead<SearchResponse> {
                 .setScannedBytes(scannedBytes)
                 .setTotalOffsets(totalOffsets)
                 .setUnparsed(scan.unparsed())
+                .setHasDeleted(plan.hasDeleted())
                 .setNewestFirst(request.getNewestFirst())
                 .setDecode(request.getDecode())
                 .addAllRemaining(scan.remaining());

@@ -5,6 +5,7 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.produce.RecordRouter;
 import io.millrace.broker.rpc.call.PartitionRanges;
 import io.millrace.protocol.Faults;
+import io.millrace.v1.OffsetAnswer;
 import io.millrace.v1.PartitionRange;
 import io.millrace.v1.SearchRequest;
 import io.millrace.v1.StartPoint;
@@ -18,11 +19,12 @@ import org.jspecify.annotations.Nullable;
  * first, unless the request excludes the others.
  *
  * @param keyPartition null: the search has no key, or the topic has no placement
+ * @param hasDeleted whether records at or after the search's start time may have been deleted
  */
 record SearchPlan(
         Topic topic,
         List<SubscribedPartition> partitions,
-        @Nullable Integer keyPartition) {
+        @Nullable Integer keyPartition, boolean hasDeleted) {
 
     /** Blocks while it queries the leaders. */
     static SearchPlan of(Topic topic, SearchRequest request, SubscribeStart offsets) {
@@ -32,19 +34,20 @@ record SearchPlan(
         List<PartitionRange> ranges = ranges(topic, request, keyPartition);
         List<Integer> numbers =
                 ranges.stream().map(PartitionRange::getPartition).toList();
-        List<Long> ends = offsets.find(topic.name(), numbers, SubscribeStart.END);
-        List<Long> starts = offsets.find(topic.name(), numbers, start(request));
+        List<OffsetAnswer> ends = offsets.find(topic.name(), numbers, SubscribeStart.END);
+        List<OffsetAnswer> starts = offsets.find(topic.name(), numbers, start(request));
         List<SubscribedPartition> partitions = new ArrayList<>();
         for (int i = 0; i < ranges.size(); i++) {
             PartitionRange range = ranges.get(i);
-            long open = request.getFollow() ? Long.MAX_VALUE : ends.get(i);
-            long from = Math.max(range.getFrom(), starts.get(i));
-            long to = range.hasTo() ? Math.min(range.getTo(), ends.get(i)) : open;
+            long end = ends.get(i).getOffset();
+            long open = request.getFollow() ? Long.MAX_VALUE : end;
+            long from = Math.max(range.getFrom(), starts.get(i).getOffset());
+            long to = range.hasTo() ? Math.min(range.getTo(), end) : open;
             if (from < to) {
                 partitions.add(new SubscribedPartition(range.getPartition(), 0, from, to));
             }
         }
-        return new SearchPlan(topic, partitions, keyPartition);
+        return new SearchPlan(topic, partitions, keyPartition, starts.stream().anyMatch(OffsetAnswer::getHasDeleted));
     }
 
     private static List<PartitionRange> ranges(Topic topic, SearchRequest request, @Nullable Integer keyPartition) {
@@ -64,12 +67,12 @@ record SearchPlan(
     }
 
     private static StartPoint start(SearchRequest request) {
-        if (request.getFromMillis() > 0) {
+        if (request.hasFromMillis()) {
             return StartPoint.newBuilder()
                     .setTimestampMillis(request.getFromMillis())
                     .build();
         }
-        return request.getFollow() && request.getRangesCount() == 0 && !request.hasFromMillis()
+        return request.getFollow() && request.getRangesCount() == 0
                 ? SubscribeStart.END
                 : StartPoint.newBuilder().setStart(true).build();
     }

@@ -86,10 +86,8 @@ record SubscribeStart(
                 .toList();
     }
 
-    List<Long> find(String topic, List<Integer> numbers, StartPoint point) {
-        return lookUp(topic, numbers, OffsetQuery.newBuilder().setPoint(point).build()).stream()
-                .map(OffsetAnswer::getOffset)
-                .toList();
+    List<OffsetAnswer> find(String topic, List<Integer> numbers, StartPoint point) {
+        return lookUp(topic, numbers, OffsetQuery.newBuilder().setPoint(point).build());
     }
 
     private List<OffsetAnswer> lookUp(String topic, List<Integer> numbers, OffsetQuery query) {

@@ -162,7 +162,7 @@ final class SubscribedPartition {
             return null;
         }
         hasNewMark = false;
-        return Bookmarks.mark(next, leaderEpoch);
+        return span.mark(next, leaderEpoch);
     }
 
     /** Returns the position if it has moved since the last call; null: it has not. */

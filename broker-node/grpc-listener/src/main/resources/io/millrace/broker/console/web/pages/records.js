@@ -6,7 +6,7 @@ import { describeTopic } from '../api/topics.js';
 import { snippet } from '../components/clipboard.js';
 import { queryForm } from '../components/form.js';
 import { icon } from '../components/icons.js';
-import { badge, loaded, problem } from '../components/parts.js';
+import { badge, loaded, notice, problem } from '../components/parts.js';
 import { cursorButtons } from '../components/table.js';
 import { bytes, count, plural } from '../format.js';
 import { param, setParams } from '../router.js';
@@ -111,6 +111,7 @@ function search(topic, values, signal) {
       </div>
       ${when(result.error, problem)}
       ${unparsedNotice(last?.unparsed, 'record')}
+      ${when(last?.hasDeleted, () => notice('The time range is incomplete: retention or a trim has deleted records that are not older than its start.', 'warn'))}
       ${when(records.length || !result.error, () => recordTable(topic, records, running ? 'Searching…' : noMatch + keyFormatHint(values)))}
       ${when(line, (text) => snippet('command', text))}`;
   };
