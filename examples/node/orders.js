@@ -58,7 +58,7 @@ async function publish(topic, records) {
 
 /** All records of a topic, up to its present end. */
 async function* readAll(topic) {
-  for await (const message of reading.subscribe({ topic, from: { start: true }, stopAtEnd: true })) {
+  for await (const message of reading.subscribe({ topic, stopAtEnd: true })) {
     yield* message.records;
   }
 }

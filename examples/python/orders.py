@@ -73,8 +73,7 @@ class Publisher:
 
 def read_all(topic: str) -> Iterator:
     """All records of a topic, up to its present end."""
-    start = {"from": fetch_pb2.StartPoint(start=True)}  # `from` is a word of the language.
-    request = fetch_pb2.SubscribeRequest(topic=topic, stop_at_end=True, **start)
+    request = fetch_pb2.SubscribeRequest(topic=topic, stop_at_end=True)
     for message in reading.Subscribe(request):
         yield from message.records
 

@@ -28,7 +28,7 @@ def copy(channel: grpc.Channel, database: sqlite3.Connection, topic: str, follow
     """Reads from the stored bookmark to the present end, or without an end."""
     (saved,) = database.execute("SELECT text FROM bookmark").fetchone()
     bookmark = fetch_pb2.Bookmark.FromString(base64.b64decode(saved))
-    base = {"topic": topic, "from": {"start": True}, "stop_at_end": not follow}
+    base = {"topic": topic, "stop_at_end": not follow}
     was_caught_up = False
     for response in fetch_pb2_grpc.FetchServiceStub(channel).Read(fetch_pb2.ReadRequest(base=base, resume=bookmark)):
         for warning in response.warnings:

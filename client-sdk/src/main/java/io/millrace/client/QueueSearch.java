@@ -133,7 +133,8 @@ record QueueSearch(UnaryCalls brokers, String queue, MessageView view) implement
                     List.copyOf(remaining),
                     searched.getUnparsed().getCount(),
                     searched.getUnparsed().getReason(),
-                    SearchTotals.absentPaths(searched.getUnparsed()), false);
+                    SearchTotals.absentPaths(searched.getUnparsed()),
+                    false);
         }
 
         private State state() {

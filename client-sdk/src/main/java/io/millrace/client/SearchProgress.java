@@ -55,6 +55,7 @@ public record SearchProgress(
                 wire.getRemainingList().stream().map(OffsetRange::fromWire).toList(),
                 wire.getUnparsed().getCount(),
                 wire.getUnparsed().getReason(),
-                SearchTotals.absentPaths(wire.getUnparsed()), wire.getHasDeleted());
+                SearchTotals.absentPaths(wire.getUnparsed()),
+                wire.getHasDeleted());
     }
 }

@@ -83,7 +83,9 @@ class ReplayModelTest {
             consumer.replay(Replay.of("t").from(saved).to(time(30)));
 
             assertThatThrownBy(() -> consumer.poll(Duration.ofSeconds(30)))
-                    .isInstanceOfSatisfying(OffsetOutOfRangeException.class, e -> assertThat(e.lostFrom()).isOne());
+                    .isInstanceOfSatisfying(
+                            OffsetOutOfRangeException.class,
+                            e -> assertThat(e.lostFrom()).isOne());
             assertThatThrownBy(() -> consumer.seek(new TopicPartition("t", 0), saved))
                     .hasMessageContaining("Replay.from");
         }
@@ -97,7 +99,13 @@ class ReplayModelTest {
         BatchBuilder batch = new BatchBuilder(1024);
         LongStream.of(times).forEach(time -> batch.append(time, null, new byte[100]));
         byte[] bytes = ByteString.copyFrom(batch.build(Compression.NONE)).toByteArray();
-        cluster.brokers.get(0).with("t", partition, log -> log.append(bytes, cluster.state.leader("t", partition).epoch()));
+        cluster.brokers
+                .get(0)
+                .with(
+                        "t",
+                        partition,
+                        log -> log.append(
+                                bytes, cluster.state.leader("t", partition).epoch()));
     }
 
     /** A replay between two times of timestamps in any order. It resumes at its bookmark, with the same or another end. */
@@ -160,7 +168,8 @@ class ReplayModelTest {
         }
 
         private void resume() {
-            Replay resumed = Replay.of("t").from(Bookmark.parse(consumer.bookmark().toString()));
+            Replay resumed =
+                    Replay.of("t").from(Bookmark.parse(consumer.bookmark().toString()));
             switch (random.nextInt(6)) {
                 case 0, 1 -> start(resumed.to(consumer.progress().end()));
                 case 2 -> {

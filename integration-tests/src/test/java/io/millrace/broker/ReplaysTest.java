@@ -8,9 +8,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.common.collect.ImmutableList;
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
-import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.MetadataUtils;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
@@ -30,6 +28,9 @@ import io.millrace.it.cluster.CliTool;
 import io.millrace.replay.Bookmarks;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.ErrorCode;
+import io.millrace.v1.FetchRequest;
+import io.millrace.v1.FetchServiceGrpc;
+import io.millrace.v1.Isolation;
 import io.millrace.v1.ReadRequest;
 import io.millrace.v1.StartPoint;
 import io.millrace.v1.SubscribeRequest;
@@ -196,6 +197,30 @@ final class ReplaysTest {
     }
 
     @Test
+    void aFetchHidesAbortedRecordsUnlessItAsksForThem() {
+        assertThatThrownBy(() -> client.transactions(topic).run(transaction -> {
+                    transaction.send(record(0, "aborted"));
+                    transaction.flush();
+                    throw new IOException("on purpose");
+                }))
+                .hasMessage("on purpose");
+        producer.send(record(0, "kept")).join();
+        await("the marker").until(() -> replay(Replay.of(topic)).equals(List.of("kept")));
+        FetchRequest.Builder request = FetchRequest.newBuilder();
+        request.addPartsBuilder().setTopic(topic);
+        for (int broker = 1; broker <= 3; broker++) {
+            try (FetchCall call = new FetchCall(cluster.broker(broker).forwardingChannel())) {
+                assertThat(ProduceFetchTest.values(
+                                call.send(request.clearIsolation().build()).getResults(0)))
+                        .containsExactly("kept");
+                request.setIsolation(Isolation.READ_UNCOMMITTED);
+                assertThat(ProduceFetchTest.values(call.send(request.build()).getResults(0)))
+                        .containsExactly("aborted", "kept");
+            }
+        }
+    }
+
+    @Test
     void endsAmongCompactedRecords() throws IOException {
         client.admin()
                 .alterTopicConfig(
@@ -214,8 +239,12 @@ final class ReplaysTest {
     void readsBetweenTimesAndFailsIfRecordsOfThatTimeAreDeleted() {
         write(0, 10);
         assertBetween(3, 7, "3", "4", "5", "6");
-        assertThat(consume(options(3, 7) + " --progress").err()).contains("100 %", "caught up").doesNotContain("warning");
-        assertThat(read(request(3, 7)).get(0).getRemaining()).as("the offsets to read").isEqualTo(4);
+        assertThat(consume(options(3, 7) + " --progress").err())
+                .contains("100 %", "caught up")
+                .doesNotContain("warning");
+        assertThat(read(request(3, 7)).get(0).getRemaining())
+                .as("the offsets to read")
+                .isEqualTo(4);
 
         client.admin().trimTopic(topic, Map.of(0, 2L, 1, 1L));
         assertBetween(3, 7, "3", "4", "5", "6");
@@ -235,7 +264,8 @@ final class ReplaysTest {
     @Test
     void readsBetweenTimesWhoseRecordsAreOutOfOrder() {
         IntStream.of(1, 50, 3, 8, 4, 2, 9, 5, 7)
-                .forEach(i -> producer.send(record(0, String.valueOf(i)).atTime(i * 1_000L)).join());
+                .forEach(i -> producer.send(record(0, String.valueOf(i)).atTime(i * 1_000L))
+                        .join());
         assertBetween(3, 7, "3", "4", "5");
         assertThat(search(5).lines()).containsExactly("50", "8", "9", "5", "7");
 
@@ -249,7 +279,9 @@ final class ReplaysTest {
     }
 
     private Replay replay(int from, int to) {
-        return Replay.of(topic).from(StartAt.time(Instant.ofEpochSecond(from))).to(StartAt.time(Instant.ofEpochSecond(to)));
+        return Replay.of(topic)
+                .from(StartAt.time(Instant.ofEpochSecond(from)))
+                .to(StartAt.time(Instant.ofEpochSecond(to)));
     }
 
     private ReadRequest.Builder request(int from, int to) {
@@ -271,12 +303,9 @@ final class ReplaysTest {
     }
 
     private List<SubscribeResponse> subscribe(SubscribeRequest.Builder request) {
-        Metadata forward = new Metadata();
-        forward.put(Metadata.Key.of("millrace-forward", Metadata.ASCII_STRING_MARSHALLER), "true");
-        return ImmutableList.copyOf(cluster.broker(2)
-                .fetch()
-                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(forward))
-                .subscribe(request.build()));
+        return ImmutableList.copyOf(
+                FetchServiceGrpc.newBlockingStub(cluster.broker(2).forwardingChannel())
+                        .subscribe(request.build()));
     }
 
     @Test
@@ -286,7 +315,8 @@ final class ReplaysTest {
         request.getBaseBuilder().clearFrom();
 
         assertThat(values(read(request))).hasSize(4);
-        assertThat(values(subscribe(request.getBaseBuilder().clone().setStopAtEnd(true)))).hasSize(4);
+        assertThat(values(subscribe(request.getBaseBuilder().clone().setStopAtEnd(true))))
+                .hasSize(4);
         request.clearTo().getBaseBuilder().setLimit(4).setFrom(StartPoint.getDefaultInstance());
         assertThat(values(read(request))).hasSize(4);
     }

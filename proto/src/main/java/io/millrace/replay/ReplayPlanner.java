@@ -72,7 +72,9 @@ public record ReplayPlanner(
             Span span = span(partition, log, from, start.mark(), to, ends.get(i), times != null);
             spans.add(span.with(
                     times != null && from instanceof Bound.Marks marks
-                            ? times.after(withEpoch(Bookmarks.resumeAt(marks.bookmark(), partition), log), span.from().getNext())
+                            ? times.after(
+                                    withEpoch(Bookmarks.resumeAt(marks.bookmark(), partition), log),
+                                    span.from().getNext())
                             : times,
                     start.hasDeleted()));
             if (!readsUncommitted
@@ -99,7 +101,8 @@ public record ReplayPlanner(
         return unstable.isEmpty()
                 ? List.of()
                 : List.of("The replay of topic " + topic + " waits until an open transaction ends in partition "
-                        + unstable.get(0) + (unstable.size() > 1 ? " and " + (unstable.size() - 1) + " more" : "") + ".");
+                        + unstable.get(0) + (unstable.size() > 1 ? " and " + (unstable.size() - 1) + " more" : "")
+                        + ".");
     }
 
     private List<OffsetAnswer> find(List<Integer> partitions, Bound bound, List<OffsetAnswer> logs) {
@@ -203,12 +206,16 @@ public record ReplayPlanner(
 
     /** Gives a mark without an epoch that of the log's end. The records after any later truncation have a higher one. */
     private static Mark withEpoch(Mark mark, OffsetAnswer log) {
-        return mark.hasNext() && Bookmarks.epoch(mark) < 0 && mark.getNext() <= log.getOffset() && log.getLeaderEpoch() >= 0
+        return mark.hasNext()
+                        && Bookmarks.epoch(mark) < 0
+                        && mark.getNext() <= log.getOffset()
+                        && log.getLeaderEpoch() >= 0
                 ? mark.toBuilder().setLastEpoch(log.getLeaderEpoch()).build()
                 : mark;
     }
 
-    private Span span(int partition, OffsetAnswer log, Bound from, Mark first, @Nullable Bound to, Mark last, boolean filters) {
+    private Span span(
+            int partition, OffsetAnswer log, Bound from, Mark first, @Nullable Bound to, Mark last, boolean filters) {
         boolean stops = to != null;
         boolean isPresentEnd =
                 to == null || (to instanceof Bound.Point at && at.point().hasEnd());

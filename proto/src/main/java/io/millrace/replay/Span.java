@@ -68,7 +68,8 @@ public record Span(
 
     /** Returns whether a reader of this span can continue at a mark without missing records that its replay has omitted. */
     public boolean canSeekTo(Mark mark) {
-        return !mark.hasTimes() || mark.getTimes().equals(mark(mark.getNext(), -1).getTimes());
+        return !mark.hasTimes()
+                || mark.getTimes().equals(mark(mark.getNext(), -1).getTimes());
     }
 
     /** Explains the fault of a fetch at an offset in terms of time, if that is its cause. */
@@ -76,9 +77,10 @@ public record Span(
         if (!hasDeleted || !fault.startsAfter(offset) || offset != from.getNext()) {
             return fault;
         }
-        String message = "the replay's time range is incomplete, because retention or a trim has deleted records that are"
-                + " not older than its start. Choose a later start, or continue at the log start, offset "
-                + ((Fault.OffsetRange) Objects.requireNonNull(fault.detail())).logStart();
+        String message =
+                "the replay's time range is incomplete, because retention or a trim has deleted records that are"
+                        + " not older than its start. Choose a later start, or continue at the log start, offset "
+                        + ((Fault.OffsetRange) Objects.requireNonNull(fault.detail())).logStart();
         return new Fault(fault.code(), message, fault.resource(), fault.effect(), fault.detail());
     }
 

@@ -91,8 +91,9 @@ public final class ConsumeCommand extends ClientCommand {
     @Option(
             names = "--to",
             paramLabel = "POSITION",
-            description = "Stop before this position, which has the same forms as --from. With a time at both ends and no --group, exactly"
- + " the records of that time are printed. Default: the end.")
+            description =
+                    "Stop before this position, which has the same forms as --from. With a time at both ends and no --group, exactly"
+                            + " the records of that time are printed. Default: the end.")
     private @Nullable String to;
 
     @Option(

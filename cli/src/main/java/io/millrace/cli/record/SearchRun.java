@@ -67,7 +67,9 @@ final class SearchRun {
                             + " that could not be parsed, for example: " + Legible.text(end.unparsedReason()));
         }
         if (end.hasDeleted()) {
-            terminal.err().println("the time range is incomplete: retention or a trim has deleted records that are not older than --since");
+            terminal.err()
+                    .println(
+                            "the time range is incomplete: retention or a trim has deleted records that are not older than --since");
         }
         for (String path : end.absentPaths()) {
             terminal.err()

@@ -2,16 +2,21 @@ package io.millrace.broker.tiered;
 
 import static io.millrace.broker.tiered.StoredBackups.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.metadata.routing.Partitions.Place;
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
 import io.millrace.objects.fixture.FaultyStore;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.ListOffsetsRequest;
 import io.millrace.v1.OffsetAnswer;
 import io.millrace.v1.OffsetQuery;
+import io.millrace.v1.PublishRequest;
+import io.millrace.v1.PublishResult;
 import io.millrace.v1.StartPoint;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -21,8 +26,10 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
@@ -54,12 +61,13 @@ final class OffloadedSearchTest {
         OFFLOADED.forEach(this::fill);
         fill("local");
         StoredBackups.backUp(broker);
-        for (String topic : OFFLOADED) {
-            Place place = broker.broker.core().partitions().place(Caller.BROKER, null, topic, 0);
-            List<ExtentRow> blocks =
-                    place.shard().blockIndex().all(place.status().handle());
-            assertThat(place.shard().blockCommands().evict(blocks)).isPositive();
-        }
+        OFFLOADED.forEach(this::evict);
+    }
+
+    private void evict(String topic) {
+        Place place = broker.broker.core().partitions().place(Caller.BROKER, null, topic, 0);
+        List<ExtentRow> blocks = place.shard().blockIndex().all(place.status().handle());
+        assertThat(place.shard().blockCommands().evict(blocks)).isPositive();
     }
 
     private void fill(String topic) {
@@ -118,6 +126,30 @@ final class OffloadedSearchTest {
                     .map(OffsetAnswer::getOffset)
                     .toList();
         });
+    }
+
+    @Test
+    void aTrimInsideABlockDoesNotCountItsRetainedRecordsAsDeleted() {
+        broker.createTopic("days", 1);
+        PublishRequest.Builder records = PublishRequest.newBuilder().setTopic("days");
+        LongStream.of(10, 20, 30).forEach(time -> records.addRecordsBuilder().setTimestampMillis(time));
+        assertThat(broker.produce().publish(records.build()).getResultsList()).noneMatch(PublishResult::hasError);
+        StoredBackups.backUp(broker);
+        evict("days");
+
+        try (MillraceClient client = Millrace.connect("127.0.0.1:" + broker.port("grpc"))) {
+            client.admin().trimTopic("days", Map.of(0, 2L));
+        }
+
+        ListOffsetsRequest.Builder request = ListOffsetsRequest.newBuilder();
+        LongStream.of(20, 21)
+                .forEach(time -> request.addQueriesBuilder()
+                        .setTopic("days")
+                        .getPointBuilder()
+                        .setTimestampMillis(time));
+        assertThat(broker.fetch().listOffsets(request.build()).getAnswersList())
+                .extracting(OffsetAnswer::getOffset, OffsetAnswer::getHasDeleted)
+                .containsExactly(tuple(2L, true), tuple(2L, false));
     }
 
     private void assertOverlap(Function<List<String>, List<Long>> search) {

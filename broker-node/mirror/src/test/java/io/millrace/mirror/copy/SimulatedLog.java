@@ -90,7 +90,7 @@ final class SimulatedLog implements MirroredLog {
         if (batch.header().baseOffset() < end) {
             throw new AssertionError("OVERLAP: the batch " + batch.header() + " begins below the log end " + end);
         }
-        batches.add(batch);
+        batches.add(new Batch(batch.header(), batch.bytes()));
         end = batch.header().lastOffset() + 1;
         lastEpoch = Math.max(lastEpoch, batch.header().partitionLeaderEpoch());
     }

@@ -142,7 +142,12 @@ class TimeRangeModelTest {
         SplittableRandom random = new SplittableRandom(1);
         for (long start = DAY; start < 366 * DAY; start += DAY / 24) {
             long hour = start;
-            append(true, 100, LongStream.range(0, 4).map(i -> hour + i * 1_000 + random.nextInt(jitterMillis + 1)).toArray());
+            append(
+                    true,
+                    100,
+                    LongStream.range(0, 4)
+                            .map(i -> hour + i * 1_000 + random.nextInt(jitterMillis + 1))
+                            .toArray());
         }
         if (isOffloaded) {
             offload();
@@ -180,7 +185,8 @@ class TimeRangeModelTest {
     @Test
     void theRowHasTheReleasedLayout() {
         append(false, 0, 100);
-        assertThat(query((rows, partition) -> PartitionRow.encode(partition))[0]).isEqualTo((byte) 2);
+        assertThat(query((rows, partition) -> PartitionRow.encode(partition))[0])
+                .isEqualTo((byte) 2);
         append(true, 0, 200, 195);
         append(true, 0, 199);
         rig.execute(new TrimPartition(P0, 2));
@@ -205,9 +211,11 @@ class TimeRangeModelTest {
         }
         ByteBuffer bytes = builder.build(Compression.NONE);
         NewBatch batch = new NewBatch(P0, bytes, NewBatch.ANY_END)
-                .measured(isMeasured
-                        ? BatchValidator.verifyRecords(bytes, BatchHeader.read(bytes, bytes.position()), DecodeLimits.DEFAULT)
-                        : null);
+                .measured(
+                        isMeasured
+                                ? BatchValidator.verifyRecords(
+                                        bytes, BatchHeader.read(bytes, bytes.position()), DecodeLimits.DEFAULT)
+                                : null);
         rig.immediately(() -> rig.shard.append(batch, 0)).join();
     }
 
@@ -270,7 +278,8 @@ class TimeRangeModelTest {
     }
 
     private static Bound at(long millis) {
-        return new Bound.Point(StartPoint.newBuilder().setTimestampMillis(millis).build());
+        return new Bound.Point(
+                StartPoint.newBuilder().setTimestampMillis(millis).build());
     }
 
     private OffsetAnswer answer(OffsetQuery query) {

@@ -124,10 +124,9 @@ public final class FetchService implements FetchServiceGrpc.AsyncService, Bindab
 
     private StreamObserver<FetchRequest> openFetch(StreamObserver<FetchReply> responses) {
         FetchStream stream = new FetchStream(
-                reads(others(), true).compose(FetchService::withIsolation),
-                errors,
-                gate,
-                (ServerCallStreamObserver<FetchReply>) responses);
+                reads(others(), true).compose(FetchService::withIsolation), errors, gate, (ServerCallStreamObserver<
+                                FetchReply>)
+                        responses);
         stream.begin();
         return stream;
     }
@@ -323,7 +322,8 @@ public final class FetchService implements FetchServiceGrpc.AsyncService, Bindab
     }
 
     private OffsetAnswer answer(OffsetQuery query) {
-        Partitions.Place place = core.partitions().place(Callers.current(), null, query.getTopic(), query.getPartition());
+        Partitions.Place place =
+                core.partitions().place(Callers.current(), null, query.getTopic(), query.getPartition());
         Fetches.FoundOffset found = core.fetches()
                 .tryFind(
                         place,

@@ -71,7 +71,8 @@ final class ReadRequests {
 
     /** Returns the request for a Subscribe call. Without a start, an end and a group, it has only new records. */
     static ReadRequest of(SubscribeRequest base) {
-        boolean isTail = !hasFrom(base) && !base.getStopAtEnd() && base.getGroup().isEmpty();
+        boolean isTail =
+                !hasFrom(base) && !base.getStopAtEnd() && base.getGroup().isEmpty();
         return ReadRequest.newBuilder()
                 .setBase(isTail ? base.toBuilder().setFrom(Bound.END.point()).build() : base)
                 .build();

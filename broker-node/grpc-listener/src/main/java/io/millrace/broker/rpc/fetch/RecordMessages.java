@@ -270,7 +270,10 @@ final class RecordMessages {
             return 0;
         }
         long bytes = 0;
-        if (!open.isControl() && partition.span().includes(reader, open.partitionLeaderEpoch()) && !partition.wasFinished(reader) && selection.matches(reader)) {
+        if (!open.isControl()
+                && partition.span().includes(reader, open.partitionLeaderEpoch())
+                && !partition.wasFinished(reader)
+                && selection.matches(reader)) {
             SubscribedRecord record = record(partition.number(), reader.headers());
             bytes = record.getSerializedSize();
             if ((record.hasDecodedKey() || record.hasDecodedValue()) && !fits(messageBytes + bytes, mayHold)) {

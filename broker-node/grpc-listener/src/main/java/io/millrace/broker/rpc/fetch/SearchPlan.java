@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 record SearchPlan(
         Topic topic,
         List<SubscribedPartition> partitions,
-        @Nullable Integer keyPartition, boolean hasDeleted) {
+        @Nullable Integer keyPartition,
+        boolean hasDeleted) {
 
     /** Blocks while it queries the leaders. */
     static SearchPlan of(Topic topic, SearchRequest request, SubscribeStart offsets) {
