@@ -333,6 +333,8 @@ public final class MillraceClient implements AutoCloseable {
     /**
      * Closes everything created by this client, in reverse order, and then its connections. Subscriptions wait for
      * running handlers, and producers wait for pending sends.
+     *
+     * @throws MillraceException as {@link Producer#close()} does
      */
     @Override
     public void close() {

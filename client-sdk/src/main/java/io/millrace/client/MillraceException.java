@@ -28,12 +28,14 @@ public abstract sealed class MillraceException extends RuntimeException
     private final ErrorCode code;
     private final Effect effect;
     private final String resource;
+    private final String reason;
 
     MillraceException(Fault fault, @Nullable Throwable cause) {
         super(text(fault), cause);
         this.code = fault.code();
         this.effect = fault.effect();
         this.resource = fault.resource();
+        this.reason = reason(fault);
     }
 
     /** Returns the error code. */
@@ -56,9 +58,17 @@ public abstract sealed class MillraceException extends RuntimeException
         return code.isRetryable();
     }
 
+    /** Returns the message without the code and the resource. */
+    String reason() {
+        return reason;
+    }
+
+    private static String reason(Fault fault) {
+        return fault.message().isEmpty() ? fault.code().meaning() : fault.message();
+    }
+
     private static String text(Fault fault) {
         String about = fault.resource().isEmpty() ? "" : " " + fault.resource();
-        return fault.code() + about + ": "
-                + (fault.message().isEmpty() ? fault.code().meaning() : fault.message());
+        return fault.code() + about + ": " + reason(fault);
     }
 }

@@ -33,6 +33,9 @@ import org.slf4j.LoggerFactory;
  * When the buffer is full, {@code send} blocks for up to {@link ProducerConfig#maxBlock()} and then fails with
  * {@code OVERLOADED}.
  *
+ * <p>No failure goes unnoticed. {@link #flush} and {@link #close} throw if a record has failed that has no callback, and
+ * whose future the program has not checked.
+ *
  * <p>Callbacks and the dependent actions of futures run on the producer's thread, so they must not block. If one joins
  * the future of a send of this producer, it gets an {@link IllegalStateException}.
  */
@@ -44,6 +47,7 @@ public final class Producer implements AutoCloseable {
     private final InstantSource clock;
     private final Duration deliveryTimeout;
     private final Interceptors interceptors;
+    private final UnseenFailures unseen = new UnseenFailures(System::nanoTime);
 
     Producer(
             ClusterView cluster,
@@ -77,15 +81,20 @@ public final class Producer implements AutoCloseable {
     }
 
     /**
-     * Sends a record asynchronously. Throws if the record is invalid (unknown topic, too large) or the buffer is full;
+     * Sends a record asynchronously. Throws if the record is invalid (unknown topic, too large, a reserved header
+     * that would have no effect) or the buffer is full;
      * later errors complete the future with a {@link MillraceException}. This method does not wait for slow metadata
      * responses, so an unknown topic may also be reported through the future.
+     *
+     * <p>The result counts as checked after {@code get}, {@code join}, {@code whenComplete}, {@code handle} or
+     * {@code exceptionally}, on the future or on a stage that depends on it. {@link CompletableFuture#allOf} is not enough,
+     * because it reports only one failure.
      *
      * @throws MillraceException if the producer did not accept the record
      * @throws IllegalStateException if the producer is closed
      */
     public CompletableFuture<RecordMetadata> send(ProducerRecord record) {
-        CompletableFuture<RecordMetadata> future = new SendFuture<>(sender);
+        CompletableFuture<RecordMetadata> future = new SendFuture<>(sender, unseen.watch());
         if (interceptors.isEmpty()) {
             take(record, future);
         } else {
@@ -150,16 +159,27 @@ public final class Producer implements AutoCloseable {
         return converted;
     }
 
-    /** Blocks until all previously sent records are acknowledged or have failed. Do not call it from a callback. */
+    /**
+     * Blocks until all previously sent records are acknowledged or have failed. Do not call it from a callback.
+     *
+     * @throws MillraceException if records have failed whose results were not checked: the first error, or the first with an
+     *     unknown outcome, with their number. A failure is reported to the next caller, and once to the thread that sent
+     *     the record. The producer remains usable
+     */
     public void flush() {
         try {
             sender.flush();
         } catch (FaultException e) {
             throw Failures.of(e);
         }
+        unseen.report();
     }
 
-    /** Closes the producer after waiting for pending sends, for at most the delivery timeout. */
+    /**
+     * Closes the producer after waiting for pending sends, for at most the delivery timeout.
+     *
+     * @throws MillraceException as {@link #flush} does; the producer is closed nevertheless
+     */
     @Override
     public void close() {
         close(deliveryTimeout);
@@ -169,6 +189,8 @@ public final class Producer implements AutoCloseable {
      * Closes the producer after waiting for pending sends, for at most the timeout. Each record that is still
      * unacknowledged fails: with {@link IndeterminateException} if it may have been stored, or with
      * {@link CancelledException} if it was never sent. Later sends throw {@link IllegalStateException}.
+     *
+     * @throws MillraceException as {@link #flush} does; the producer is closed nevertheless
      */
     public void close(Duration timeout) {
         try {
@@ -177,6 +199,9 @@ public final class Producer implements AutoCloseable {
             throw Failures.of(e);
         } finally {
             closed.complete(null);
+        }
+        if (!sender.isSenderThread()) { // The exception of a callback would only be logged.
+            unseen.report();
         }
     }
 
@@ -218,11 +243,11 @@ public final class Producer implements AutoCloseable {
                 if (slot instanceof SendCallback callback) {
                     callback.onCompletion(metadata, error);
                 } else if (slot != null) {
-                    CompletableFuture<RecordMetadata> future = (CompletableFuture<RecordMetadata>) slot;
+                    SendFuture<RecordMetadata> future = (SendFuture<RecordMetadata>) slot;
                     if (metadata != null) {
                         future.complete(metadata);
                     } else if (error != null) {
-                        future.completeExceptionally(error);
+                        future.fail(error);
                     }
                 }
             } catch (Throwable e) {

@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -30,7 +31,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The real producer under random changes of links, addresses, leaders, limits and credentials, with callbacks that
- * misbehave. Every send ends once with a true outcome, and whatever can succeed is stored, in order and once.
+ * misbehave. Every send ends once with a true outcome, and whatever can succeed is stored, in order and once. Each
+ * failure of a send whose future is ignored is reported by one flush or close.
  */
 @Timeout(120)
 class ProducerModelTest {
@@ -58,9 +60,22 @@ class ProducerModelTest {
         private volatile @Nullable RecordMetadata stored;
         private volatile @Nullable MillraceException error;
 
+        /** The future of a send without a callback. It is not read until the producer is closed. */
+        private @Nullable CompletableFuture<RecordMetadata> ignored;
+
         Send(boolean isInvalid, boolean isLarge) {
             this.isInvalid = isInvalid;
             this.isLarge = isLarge;
+        }
+
+        void readIgnored() {
+            if (ignored != null) {
+                var unused = ignored.whenComplete((metadata, failure) -> {
+                    stored = metadata;
+                    error = (MillraceException) failure;
+                    calls.incrementAndGet();
+                });
+            }
         }
     }
 
@@ -75,6 +90,9 @@ class ProducerModelTest {
         private final boolean isHopeless;
 
         private int tokens;
+
+        /** The number of failed records that flush and close have reported. */
+        private long reported;
 
         /** Whether a send that was checked has an unknown outcome. */
         private boolean hadUnknown;
@@ -137,9 +155,16 @@ class ProducerModelTest {
                 producer.flush();
             } catch (CancelledException e) {
                 assertThat(Thread.currentThread().isInterrupted()).isTrue();
+            } catch (MillraceException e) {
+                countReported(e);
             } finally {
                 Thread.interrupted();
             }
+        }
+
+        private void countReported(MillraceException report) {
+            reported +=
+                    Long.parseLong(report.reason().substring(0, report.reason().indexOf(' ')));
         }
 
         private void send() {
@@ -148,6 +173,11 @@ class ProducerModelTest {
             random.nextBytes(value);
             ByteBuffer.wrap(value).putInt(sends.size()).put(value.length - 1, send.isInvalid ? FakeState.INVALID : 0);
             ProducerRecord record = ProducerRecord.of("t", random.nextBoolean() ? null : new byte[] {value[4]}, value);
+            sends.add(send);
+            if (random.nextInt(4) == 0) {
+                send.ignored = producer.send(record);
+                return;
+            }
             int mischief = random.nextInt(300);
             producer.send(record, (stored, error) -> {
                 send.stored = stored;
@@ -161,7 +191,6 @@ class ProducerModelTest {
                     default -> {}
                 }
             });
-            sends.add(send);
         }
 
         void finish() throws IOException {
@@ -173,8 +202,19 @@ class ProducerModelTest {
             await().atMost(Duration.ofSeconds(30))
                     .pollInterval(Duration.ofMillis(2))
                     .pollInSameThread()
-                    .until(() -> sends.stream().allMatch(each -> each.calls.get() > 0));
-            producer.close();
+                    .until(() -> sends.stream()
+                            .allMatch(each -> each.ignored == null ? each.calls.get() > 0 : each.ignored.isDone()));
+            try {
+                producer.close();
+            } catch (MillraceException e) {
+                countReported(e);
+            }
+            sends.forEach(Send::readIgnored);
+            assertThat(reported)
+                    .as("reported failures")
+                    .isEqualTo(sends.stream()
+                            .filter(each -> each.ignored != null && each.error != null)
+                            .count());
             Map<Integer, String> places = new HashMap<>();
             for (int partition = 0; partition < cluster.partitions(); partition++) {
                 int last = -1;

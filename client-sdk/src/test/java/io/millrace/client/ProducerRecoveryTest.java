@@ -75,8 +75,8 @@ class ProducerRecoveryTest {
             value[value.length - 1] = i == 700 ? FakeState.INVALID : 0;
             sends.add(producer.send(ProducerRecord.of("t", value).atTime(i)));
         }
-        producer.flush();
 
+        assertThatThrownBy(producer::flush).hasMessageContaining("2 records have failed");
         assertThatThrownBy(sends.get(300)::join).hasMessageContaining("BATCH_TOO_LARGE");
         assertThatThrownBy(sends.get(700)::join).hasMessageContaining("INVALID_RECORD");
         assertThat(cluster.records(0).stream().map(LogRecord::timestamp))

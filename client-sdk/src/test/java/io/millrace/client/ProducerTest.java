@@ -460,7 +460,7 @@ class ProducerTest {
         while (broker.produceRequests.get() == 0) {
             Thread.onSpinWait();
         }
-        producer.close(Duration.ofMillis(50));
+        assertThatThrownBy(() -> producer.close(Duration.ofMillis(50))).isInstanceOf(IndeterminateException.class);
         assertThatThrownBy(ack::join).cause().isInstanceOf(IndeterminateException.class);
         assertThatThrownBy(() -> producer.send(to(0, "b"))).isInstanceOf(IllegalStateException.class);
     }
@@ -470,7 +470,7 @@ class ProducerTest {
         broker.kill();
         Producer producer = client.newProducer();
         CompletableFuture<RecordMetadata> sent = producer.send(to(0, "a"));
-        producer.close(Duration.ofMillis(10));
+        assertThatThrownBy(() -> producer.close(Duration.ofMillis(10))).isInstanceOf(CancelledException.class);
         assertThatThrownBy(sent::join).cause().isInstanceOf(CancelledException.class);
     }
 

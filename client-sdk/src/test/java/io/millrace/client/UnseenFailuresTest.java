@@ -1,0 +1,112 @@
+package io.millrace.client;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import io.millrace.error.Effect;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import io.millrace.v1.Placement;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The broker refuses every record. A program learns of each failure, from its future or from the producer. */
+@Timeout(30)
+class UnseenFailuresTest {
+    private static final ProducerRecord RECORD = ProducerRecord.of("t", new byte[1]);
+
+    private FakeBroker broker;
+    private MillraceClient client;
+    private Producer producer;
+
+    @BeforeEach
+    void connect() {
+        broker = new FakeBroker();
+        broker.topic("t", 1, Placement.MODULO);
+        broker.script((topic, partition, attempt) ->
+                new FakeBroker.Act.Refuse(ErrorCode.READ_ONLY_TOPIC, Effect.NOT_WRITTEN));
+        client = Millrace.connect(broker.address());
+        producer = client.newProducer();
+    }
+
+    @AfterEach
+    void disconnect() {
+        client.close();
+        broker.close();
+    }
+
+    private List<CompletableFuture<RecordMetadata>> send(int count) {
+        return IntStream.range(0, count).mapToObj(any -> producer.send(RECORD)).toList();
+    }
+
+    @Test
+    void flushThrowsOnceWithTheNumberOfFailedRecords() {
+        var unused = send(100);
+
+        assertThatThrownBy(producer::flush)
+                .isInstanceOf(InvalidRequestException.class)
+                .hasMessageStartingWith("READ_ONLY_TOPIC")
+                .hasMessageContaining("100 records have failed");
+        producer.flush();
+    }
+
+    @Test
+    void closingTheProducerOrItsClientThrows() {
+        var unused = send(2);
+        assertThatThrownBy(producer::close).hasMessageContaining("2 records have failed");
+
+        var unusedFuture = client.newProducer().send(RECORD);
+        assertThatThrownBy(client::close).hasMessageContaining("1 record has failed");
+    }
+
+    @Test
+    void aFailureThatTheProgramHasReceivedIsNotCounted() {
+        List<Function<CompletableFuture<RecordMetadata>, ?>> checks = List.of(
+                future -> catchThrowable(future::join),
+                future -> catchThrowable(future::get),
+                future -> future.whenComplete((stored, error) -> {}).isDone(),
+                future -> future.handleAsync((stored, error) -> 0).isDone(),
+                future -> future.thenApply(RecordMetadata::offset)
+                        .exceptionally(error -> -1L)
+                        .isDone());
+        checks.forEach(check -> {
+            var unused = check.apply(producer.send(RECORD));
+        });
+        List<CompletableFuture<RecordMetadata>> failed = send(checks.size());
+        assertThatThrownBy(producer.send(RECORD)::join).hasCauseInstanceOf(InvalidRequestException.class);
+        for (int i = 0; i < checks.size(); i++) {
+            var unused = checks.get(i).apply(failed.get(i));
+        }
+        producer.send(RECORD, (stored, error) -> {});
+        var unused = producer.send(RECORD).thenAccept(stored -> {});
+
+        assertThatThrownBy(producer::flush).hasMessageContaining("1 record has failed");
+    }
+
+    @Test
+    void theSendingThreadLearnsOfAFailureThatAnotherThreadHasFlushed() {
+        var unused = send(3);
+
+        assertThatThrownBy(CompletableFuture.runAsync(producer::flush)::join)
+                .hasMessageContaining("3 records have failed");
+        assertThatThrownBy(producer::flush).hasMessageContaining("3 records have failed");
+        producer.close();
+    }
+
+    @Test
+    void anUnknownOutcomeIsReportedFirst() {
+        UnseenFailures unseen = new UnseenFailures(() -> 0);
+        unseen.watch().fail(Failures.of(Fault.of(ErrorCode.READ_ONLY_TOPIC, "topic/t", "read-only"), null));
+        unseen.watch().fail(Failures.of(Fault.unknown(ErrorCode.DEADLINE_EXCEEDED, "topic/t", "too late"), null));
+
+        assertThatThrownBy(unseen::report)
+                .isInstanceOf(IndeterminateException.class)
+                .hasMessage("DEADLINE_EXCEEDED topic/t: 2 records have failed: too late");
+    }
+}
