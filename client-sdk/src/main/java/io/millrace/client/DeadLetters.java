@@ -77,13 +77,20 @@ final class DeadLetters implements PoisonPolicy, AutoCloseable {
     private ProducerRecord copy(ConsumerRecord record, List<Header> added) {
         // Kafka's producers can write a record without a timestamp.
         Long timestamp = record.timestampMillis() < 0 ? null : record.timestampMillis();
-        List<Header> headers = Stream.concat(record.headers().stream().map(DeadLetters::withoutEffect), added.stream())
+        long priorities = record.headers().stream()
+                .filter(header -> header.key().equals(ReservedHeaders.PRIORITY))
+                .count();
+        List<Header> headers = Stream.concat(
+                        record.headers().stream().map(header -> withoutEffect(header, priorities)), added.stream())
                 .toList();
         return new ProducerRecord(topic, null, timestamp, record.key(), record.value(), headers);
     }
 
-    private static Header withoutEffect(Header header) {
-        return INSTRUCTIONS.contains(header.key()) || ReservedHeaders.problem(header.key(), header.value()) != null
+    private static Header withoutEffect(Header header, long priorities) {
+        boolean isAmbiguous = priorities > 1 && header.key().equals(ReservedHeaders.PRIORITY);
+        return INSTRUCTIONS.contains(header.key())
+                        || isAmbiguous
+                        || ReservedHeaders.problem(header.key(), header.value()) != null
                 ? new Header(header.key().replace("millrace-", DeadLetterHeaders.PREFIX), header.value())
                 : header;
     }

@@ -1,7 +1,6 @@
 package io.millrace.client;
 
 import io.millrace.record.ReservedHeaders;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,12 +47,11 @@ public record ProducerRecord(
     /**
      * Returns a copy of this record with a message id header, for deduplication. A topic with
      * {@code message.id.window.millis} stores only the first record with each id within that window, and acknowledges
-     * duplicates with the first record's offset. Records with the same id and no key go to the same partition.
+     * duplicates with the first record's offset. Other topics refuse the record. Records with the same id and no key go to
+     * the same partition.
      */
     public ProducerRecord withMessageId(String id) {
-        List<Header> more = new ArrayList<>(headers);
-        more.add(new Header(ReservedHeaders.MESSAGE_ID, id.getBytes(StandardCharsets.UTF_8)));
-        return withHeaders(more);
+        return with(ReservedHeaders.MESSAGE_ID, id);
     }
 
     /**
@@ -64,7 +62,7 @@ public record ProducerRecord(
         if (delay.isNegative() || delay.toDays() > 366) {
             throw new IllegalArgumentException("delay must be between 0 and 366 days, not " + delay);
         }
-        return with(ReservedHeaders.DELAY_MILLIS, delay.toMillis());
+        return with(ReservedHeaders.DELAY_MILLIS, Long.toString(delay.toMillis()));
     }
 
     /**
@@ -75,7 +73,7 @@ public record ProducerRecord(
         if (priority < 0 || priority > ReservedHeaders.HIGHEST_PRIORITY) {
             throw new IllegalArgumentException("priority must be between 0 and 31, not " + priority);
         }
-        return with(ReservedHeaders.PRIORITY, priority);
+        return with(ReservedHeaders.PRIORITY, Integer.toString(priority));
     }
 
     /**
@@ -86,12 +84,14 @@ public record ProducerRecord(
         if (timeToLive.isNegative() || timeToLive.toDays() > 365) {
             throw new IllegalArgumentException("time to live must be between 0 and 365 days, not " + timeToLive);
         }
-        return with(ReservedHeaders.TTL_MILLIS, timeToLive.toMillis());
+        return with(ReservedHeaders.TTL_MILLIS, Long.toString(timeToLive.toMillis()));
     }
 
-    private ProducerRecord with(String header, long number) {
+    /** Replaces a header, because the broker reads only the first one with a name. */
+    private ProducerRecord with(String header, String value) {
         List<Header> more = new ArrayList<>(headers);
-        more.add(Header.of(header, Long.toString(number)));
+        more.removeIf(each -> each.key().equals(header));
+        more.add(Header.of(header, value));
         return withHeaders(more);
     }
 }

@@ -24,6 +24,16 @@ final class ProducerRecordTest {
                 .containsExactly("31622400000", "31536000000", "31");
     }
 
+    @Test
+    void anOptionReplacesItsEarlierValue() {
+        ProducerRecord job =
+                record.withPriority(1).withMessageId("a").withPriority(2).withMessageId("b");
+
+        assertThat(job.headers())
+                .map(header -> new String(requireNonNull(header.value()), UTF_8))
+                .containsExactly("2", "b");
+    }
+
     @ParameterizedTest
     @CsvSource({"-PT1S, -PT1S, -1", "P367D, P366D, 32"})
     void refusesQueueOptionsOutsideTheirRanges(Duration delay, Duration timeToLive, int priority) {

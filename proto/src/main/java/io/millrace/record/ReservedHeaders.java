@@ -1,6 +1,8 @@
 package io.millrace.record;
 
+import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Names of the record headers that the broker interprets, whichever client writes them. The names never change. */
@@ -15,7 +17,7 @@ public final class ReservedHeaders {
     public static final int HIGHEST_PRIORITY = 31;
 
     /**
-     * The id that a producer gives to a message: any bytes. A topic that deduplicates by id stores only the first
+     * The id that a producer gives to a message: any bytes, at least one. A topic that deduplicates by id stores only the first
      * message with an id.
      */
     public static final String MESSAGE_ID = "millrace-message-id";
@@ -37,6 +39,8 @@ public final class ReservedHeaders {
      * the append, or from a later timestamp of the record.
      */
     public static final String TTL_MILLIS = "millrace-ttl-millis";
+
+    private static final Set<String> NAMES = Set.of(MESSAGE_ID, DELAY_MILLIS, PRIORITY, TTL_MILLIS);
 
     private ReservedHeaders() {}
 
@@ -73,6 +77,9 @@ public final class ReservedHeaders {
      * broker does not interpret it.
      */
     public static @Nullable String problem(String name, byte @Nullable [] value) {
+        if (name.equals(MESSAGE_ID)) {
+            return value == null || value.length == 0 ? name + " must not be empty" : null;
+        }
         boolean isTime = name.equals(DELAY_MILLIS) || name.equals(TTL_MILLIS);
         if (!isTime && !name.equals(PRIORITY)) {
             return null;
@@ -85,17 +92,50 @@ public final class ReservedHeaders {
     }
 
     /**
+     * Returns why one of a new record's headers would have no effect, or null if all are valid.
+     *
+     * @param deduplicates whether the topic has a window for message ids
+     */
+    public static @Nullable String problem(List<RecordHeader> headers, boolean deduplicates) {
+        for (int i = 0; i < headers.size(); i++) {
+            String name = headers.get(i).key();
+            byte[] value = headers.get(i).value();
+            if (!NAMES.contains(name)) {
+                continue;
+            }
+            String problem = problem(name, value);
+            if (problem != null) {
+                return problem;
+            }
+            if (!Arrays.equals(value, first(headers, name))) {
+                return name + " must have only one value";
+            }
+            if (name.equals(MESSAGE_ID) && !deduplicates) {
+                return name + " has no effect, because the topic does not deduplicate. Set the topic's"
+                        + " message.id.window.millis, or omit the ID";
+            }
+        }
+        return null;
+    }
+
+    /** Returns why the delay, priority or time to live of a stored record has no effect, or null if they are valid. */
+    public static @Nullable String deliveryProblem(List<RecordHeader> headers) {
+        for (RecordHeader header : headers) {
+            String problem = header.key().equals(MESSAGE_ID) ? null : problem(header.key(), header.value());
+            if (problem != null) {
+                return problem;
+            }
+        }
+        return null;
+    }
+
+    /**
      * Returns the number in the first header with this name. Returns -1 if there is no such header, or if its value is
      * not a number from 0 to {@code most}.
      */
     private static long number(List<RecordHeader> headers, String name, long most) {
-        for (RecordHeader header : headers) {
-            if (header.key().equals(name)) {
-                long number = decimal(header.value());
-                return number <= most ? number : -1;
-            }
-        }
-        return -1;
+        long number = decimal(first(headers, name));
+        return number <= most ? number : -1;
     }
 
     private static long decimal(byte @Nullable [] digits) {
@@ -114,8 +154,12 @@ public final class ReservedHeaders {
 
     /** Returns the first {@link #MESSAGE_ID} of a record, or null if it has none. */
     public static byte @Nullable [] messageId(List<RecordHeader> headers) {
+        return first(headers, MESSAGE_ID);
+    }
+
+    private static byte @Nullable [] first(List<RecordHeader> headers, String name) {
         for (RecordHeader header : headers) {
-            if (header.key().equals(MESSAGE_ID)) {
+            if (header.key().equals(name)) {
                 return header.value();
             }
         }

@@ -25,6 +25,16 @@ class ReservedHeadersTest {
         assertThat(problem(ReservedHeaders.MESSAGE_ID, "x")).isNull();
     }
 
+    @Test
+    void aRepeatedHeaderMustHaveOneValue() {
+        RecordHeader one = new RecordHeader(ReservedHeaders.PRIORITY, new byte[] {'1'});
+        RecordHeader two = new RecordHeader(ReservedHeaders.PRIORITY, new byte[] {'2'});
+
+        assertThat(ReservedHeaders.problem(List.of(one, one), false)).isNull();
+        assertThat(ReservedHeaders.problem(List.of(one, two), false))
+                .isEqualTo("millrace-priority must have only one value");
+    }
+
     private static List<RecordHeader> header(String name, String value) {
         return List.of(
                 new RecordHeader("other", new byte[] {1}),

@@ -46,6 +46,12 @@ class OnceTest {
         return values;
     }
 
+    private static String orders(Sandbox millrace, int partitions) {
+        NewTopic topic = NewTopic.of(millrace.name("orders"), partitions)
+                .configuredBy(Map.of("message.id.window.millis", "3600000"));
+        return millrace.client().admin().createTopic(topic).name();
+    }
+
     /** Messages 0 to {@link #ORDERS}, each with its number as id. */
     private static List<RecordMetadata> send(MillraceClient client, String topic) {
         try (Producer producer = client.newProducer()) {
@@ -60,8 +66,7 @@ class OnceTest {
 
     @Test
     void aMessageThatAnotherProducerHasSentIsAcknowledgedWithItsPlace(Sandbox millrace, MillraceClient client) {
-        String orders = millrace.name("orders");
-        client.admin().createTopic(NewTopic.of(orders, 4).configuredBy(Map.of("message.id.window.millis", "3600000")));
+        String orders = orders(millrace, 4);
         List<RecordMetadata> first = send(client, orders);
         assertThat(first).noneMatch(RecordMetadata::duplicate);
         List<RecordMetadata> second = send(client, orders);
@@ -81,7 +86,7 @@ class OnceTest {
 
     @Test
     void whatComesOfRecordsIsStoredOnceAlsoWhereItsWriterFailsInBetween(Sandbox millrace, MillraceClient client) {
-        String orders = millrace.topic("orders", 4);
+        String orders = orders(millrace, 4);
         String totals = millrace.name("totals");
         client.admin().createTopic(NewTopic.beside(orders, totals));
         send(client, orders);
@@ -109,7 +114,7 @@ class OnceTest {
 
     @Test
     void aBacklogIsTransformedInWritesThatTheTopicAccepts(Sandbox millrace, MillraceClient client) {
-        String orders = millrace.topic("orders", 1);
+        String orders = orders(millrace, 1);
         String totals = millrace.name("totals");
         client.admin().createTopic(NewTopic.beside(orders, totals));
         client.admin().alterTopicConfig(totals, Map.of("max.batch.bytes", "100000"), List.of());

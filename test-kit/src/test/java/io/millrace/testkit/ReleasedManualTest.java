@@ -152,7 +152,9 @@ class ReleasedManualTest {
 
     @Test
     void produces() throws Exception {
-        client.admin().createTopic(NewTopic.of("payments", 8));
+        // The upgrade step: a topic needs a window to accept the program's message ID.
+        client.admin()
+                .createTopic(NewTopic.of("payments", 8).configuredBy(Map.of("message.id.window.millis", "3600000")));
 
         run("docs/develop/produce.md", 0);
 

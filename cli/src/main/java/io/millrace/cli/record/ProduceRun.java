@@ -15,17 +15,20 @@ import io.millrace.cli.output.Legible;
 import io.millrace.cli.output.Progress;
 import io.millrace.cli.record.ProduceCommand.OnError;
 import io.millrace.cli.record.ProduceCommand.Sink;
+import io.millrace.client.Header;
 import io.millrace.client.MillraceException;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.Schemas;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
+import io.millrace.record.ReservedHeaders;
 import io.millrace.text.UndecodableTextException;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.FileSystemException;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
@@ -84,6 +87,7 @@ final class ProduceRun {
     private boolean hasOtherText;
     private boolean isEndOfInput;
     private @Nullable String stopReason;
+    private byte @Nullable [] messageId;
 
     /** The source of the records. */
     interface Inputs {
@@ -277,8 +281,12 @@ final class ProduceRun {
         }
     }
 
-    /** Returns false if the record is too large, which makes its line a bad one. */
+    /** Returns false if the record is too large or repeats a message ID, which makes its line a bad one. */
     private boolean send(ProducerRecord record, Line line) {
+        if (repeatsMessageId(record)) {
+            badLine(line, "the record has the message ID of the previous one, so it would be discarded as a duplicate");
+            return false;
+        }
         try {
             sink.send(record, (metadata, error) -> {
                 if (error == null) {
@@ -297,6 +305,18 @@ final class ProduceRun {
             badLine(line, String.valueOf(e.getMessage()));
             return false;
         }
+    }
+
+    /** The option --header gives all records the same ID, and a topic would store only the first of them. */
+    private boolean repeatsMessageId(ProducerRecord record) {
+        byte[] previous = messageId;
+        messageId = null;
+        for (Header header : record.headers()) {
+            if (header.key().equals(ReservedHeaders.MESSAGE_ID)) {
+                messageId = header.value();
+            }
+        }
+        return previous != null && Arrays.equals(previous, messageId);
     }
 
     private void badLine(Line line, String reason) {

@@ -14,6 +14,7 @@ import io.millrace.cli.input.NdjsonParser;
 import io.millrace.cli.input.RecordTemplate;
 import io.millrace.cli.record.ProduceCommand.OnError;
 import io.millrace.cli.record.ProduceCommand.Sink;
+import io.millrace.client.Header;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.RecordMetadata;
 import io.millrace.client.SendCallback;
@@ -37,6 +38,7 @@ class ProduceRunTest {
     private final FakeTerminal fake = new FakeTerminal();
     private final ListSink sink = new ListSink();
     private InputFormat format = InputFormat.AUTO;
+    private List<Header> headers = List.of();
 
     /** Acknowledges at the flush. */
     private static final class ListSink implements Sink {
@@ -58,7 +60,7 @@ class ProduceRunTest {
     }
 
     private ProduceRun run(String stdin, OnError onError) {
-        RecordTemplate template = new RecordTemplate("t", null, List.of());
+        RecordTemplate template = new RecordTemplate("t", null, headers);
         Terminal terminal = fake.with(stdin, Map.of(), false);
         InputOpener opener = new InputOpener(format, template, new NdjsonParser(template, "/k", null), null, 100);
         ProduceRun.Inputs inputs = new ProduceRun.Inputs() {
@@ -73,6 +75,17 @@ class ProduceRunTest {
             }
         };
         return new ProduceRun(terminal, sink, inputs, null, onError, false);
+    }
+
+    @Test
+    void stopsAtTheSecondRecordWithTheSameMessageId() throws IOException {
+        headers = List.of(Header.of("millrace-message-id", "payment-17"));
+
+        assertThat(run("{\"k\":1}\n{\"k\":2}\n", OnError.STOP).run("t", List.of("-")))
+                .isEqualTo(ExitCode.REFUSED);
+
+        assertThat(sink.stored).containsExactly("{\"k\":1}");
+        assertThat(fake.err()).contains("(stdin):2: the record has the message ID of the previous one");
     }
 
     @Test

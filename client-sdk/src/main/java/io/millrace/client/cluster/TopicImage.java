@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param id 16 bytes
  * @param ranges for the placement RANGES; otherwise {@code null}
+ * @param deduplicates false: message ids have no effect
  * @param leaders by partition; {@code null}: unknown
  * @param leaderIds the broker ids of the leaders, also of those without a known address; -1: unknown
  * @param epochs leader epochs by partition; -1: unknown. They never decrease, so outdated responses can be detected
@@ -26,6 +27,7 @@ public record TopicImage(
         ByteString id,
         Placement placement,
         @Nullable KeyRanges ranges,
+        boolean deduplicates,
         @Nullable BrokerAddress[] leaders,
         int[] leaderIds,
         int[] epochs,
@@ -60,7 +62,15 @@ public record TopicImage(
         }
         KeyRanges ranges = topic.getPlacement() == Placement.RANGES ? KeyRanges.of(lows) : null;
         return new TopicImage(
-                topic.getName(), topic.getId(), topic.getPlacement(), ranges, leaders, leaderIds, epochs, nowNanos);
+                topic.getName(),
+                topic.getId(),
+                topic.getPlacement(),
+                ranges,
+                !topic.getIgnoresMessageIds(),
+                leaders,
+                leaderIds,
+                epochs,
+                nowNanos);
     }
 
     /**
@@ -94,6 +104,6 @@ public record TopicImage(
     TopicImage withLeader(int partition, @Nullable BrokerAddress leader) {
         @Nullable BrokerAddress[] changed = leaders.clone();
         changed[partition] = leader;
-        return new TopicImage(name, id, placement, ranges, changed, leaderIds, epochs, fetchedAtNanos);
+        return new TopicImage(name, id, placement, ranges, deduplicates, changed, leaderIds, epochs, fetchedAtNanos);
     }
 }

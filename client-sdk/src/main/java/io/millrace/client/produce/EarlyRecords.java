@@ -29,6 +29,7 @@ final class EarlyRecords {
 
     /** Receives the result for each record, on a background thread or on one that sends or closes. */
     interface Outcome {
+        /** Appends the record, or fails it if the metadata shows that it is invalid. */
         void place(TopicImage image, EarlyRecord early);
 
         void refuse(EarlyRecord early, Fault why);

@@ -15,19 +15,6 @@ final class PartitionChoice {
     private PartitionChoice() {}
 
     /**
-     * Returns the message id. Messages with the same id and no key must go to the same partition, to detect the
-     * duplicate.
-     */
-    private static byte @Nullable [] messageId(List<RecordHeader> headers) {
-        for (int i = 0; i < headers.size(); i++) {
-            if (headers.get(i).key().equals(ReservedHeaders.MESSAGE_ID)) {
-                return headers.get(i).value();
-            }
-        }
-        return null;
-    }
-
-    /**
      * @throws FaultException UNKNOWN_PARTITION; INVALID_REQUEST if the topic requires the caller to set a partition,
      *     and none is set
      */
@@ -42,7 +29,8 @@ final class PartitionChoice {
             }
             return partition;
         }
-        byte[] chooser = key == null ? messageId(headers) : key;
+        // Messages with the same id and no key must go to the same partition, to detect the duplicate.
+        byte[] chooser = key == null && !headers.isEmpty() ? ReservedHeaders.messageId(headers) : key;
         int byKey = chooser == null ? -1 : image.partitionOf(chooser);
         if (byKey >= 0) {
             return byKey;

@@ -9,6 +9,7 @@ import io.millrace.protocol.Faults;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.BatchHeader;
 import io.millrace.record.RecordHeader;
+import io.millrace.record.ReservedHeaders;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -104,7 +105,7 @@ public final class RecordSender {
      * @param partition a partition, or {@link #ANY_PARTITION}
      * @param slot passed to the {@link Settlement} with the result of the record, unless this method throws
      * @param slotKeepsRecord whether the slot refers to the caller's record, whose memory then counts too
-     * @throws FaultException if the record cannot be sent: unknown topic or partition, record too large, or no memory
+     * @throws FaultException if the record cannot be sent: unknown topic or partition, record too large, a header without effect, or no memory
      */
     public void send(
             String topic,
@@ -159,9 +160,23 @@ public final class RecordSender {
         if (image == null) {
             return null;
         }
-        if (partition >= image.partitionCount()) {
+        // The topic may have gained the partition, or a window for message ids, since its metadata was loaded.
+        if (partition >= image.partitionCount() || lacksWindow(image, headers)) {
             image = cluster.current(
                     topic, Math.max(FIRST_LOOK_NANOS, Math.min(settings.maxBlockNanos(), settings.requestNanos())));
+        }
+        return checkedQueue(queues, image, partition, key, headers);
+    }
+
+    private static boolean lacksWindow(TopicImage image, List<RecordHeader> headers) {
+        return !headers.isEmpty() && !image.deduplicates() && ReservedHeaders.messageId(headers) != null;
+    }
+
+    private static PartitionQueue checkedQueue(
+            TopicQueues queues, TopicImage image, int partition, byte @Nullable [] key, List<RecordHeader> headers) {
+        String problem = ReservedHeaders.problem(headers, image.deduplicates());
+        if (problem != null) {
+            throw Faults.invalid("topic/" + image.name(), "the header " + problem);
         }
         return queues.queue(PartitionChoice.of(queues, image, partition, key, headers));
     }
@@ -231,8 +246,7 @@ public final class RecordSender {
             PartitionQueue queue;
             try {
                 TopicQueues queues = topics.computeIfAbsent(image.name(), RecordSender.this::begin);
-                queue = queues.queue(
-                        PartitionChoice.of(queues, image, early.partition(), early.key(), early.headers()));
+                queue = checkedQueue(queues, image, early.partition(), early.key(), early.headers());
             } catch (FaultException e) {
                 refuse(early, e.fault());
                 return;

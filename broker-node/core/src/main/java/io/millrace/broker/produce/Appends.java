@@ -29,6 +29,7 @@ import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.MessageIds;
 import io.millrace.replication.state.NewBatch;
 import io.millrace.replication.state.PositionMove;
+import io.millrace.replication.state.Producer;
 import io.millrace.replication.state.TransactionTag;
 import io.millrace.replication.state.transaction.ProducerEpoch;
 import java.nio.ByteBuffer;
@@ -77,11 +78,17 @@ public record Appends(
      * @param batch from position to limit; the caller does not change it until it is appended or refused
      * @param expectedEnd the required log end of the partition; {@link NewBatch#ANY_END}: any
      * @param anyFirstSequence whether an unknown producer may begin at another sequence than 0, as Kafka allows it
+     * @param requestHash see {@link Producer.Content#hash}
      */
     public record Received(
-            Place place, ByteBuffer batch, long expectedEnd, boolean anyFirstSequence, TimestampLimits timestamps) {
+            Place place,
+            ByteBuffer batch,
+            long expectedEnd,
+            boolean anyFirstSequence,
+            TimestampLimits timestamps,
+            int requestHash) {
         public Received(Place place, ByteBuffer batch, long expectedEnd) {
-            this(place, batch, expectedEnd, false, TimestampLimits.NONE);
+            this(place, batch, expectedEnd, false, TimestampLimits.NONE, Producer.Content.NO_HASH);
         }
     }
 
@@ -437,7 +444,8 @@ public record Appends(
         }
         MessageIds ids = hasIds ? MessageIds.of(batch, TimeUnit.MILLISECONDS.toMicros(config.idWindowMillis())) : null;
         return measured(
-                new NewBatch(received.place().id(), batch, received.expectedEnd(), ids, received.anyFirstSequence()),
+                new NewBatch(received.place().id(), batch, received.expectedEnd(), ids, received.anyFirstSequence())
+                        .withRequestHash(received.requestHash()),
                 timestamps);
     }
 

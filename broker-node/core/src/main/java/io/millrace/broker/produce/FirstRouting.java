@@ -4,26 +4,27 @@ import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.produce.PlainRecords.Plain;
+import io.millrace.replication.state.Producer.Content;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
  * Routes a retry of a numbered request as its first attempt was routed, even if partitions were added since. Only a
  * partition detects duplicates, so records that went to another one would be stored twice.
  *
- * <p>The earlier number of partitions is not stored. It follows from how many records of the request each partition has.
+ * <p>The earlier number of partitions is not stored. It follows from which records of the request each partition has.
  * The leaders are asked only if the request can be older than the present number. Thread safe.
  */
 final class FirstRouting {
     private static final int MAX_PRODUCERS = 100_000;
 
-    /** Returns the number of stored records of a request, for each partition that has some. Blocks. */
+    /** Returns what is stored of a request, for each partition that has some. Blocks. */
     interface Stored {
-        Map<Integer, Integer> records(Topic topic, NumberedRequest request, long deadlineNanos);
+        Map<Integer, Content> records(Topic topic, NumberedRequest request, long deadlineNanos);
     }
 
     private record Sender(UUID topic, long producerId) {}
@@ -49,7 +50,7 @@ final class FirstRouting {
         Sender sender = new Sender(topic.id(), request.producerId());
         Seen before = seen.getIfPresent(sender);
         boolean isRecent = before != null && before.partitions() == count && before.sequence() <= request.sequence();
-        Map<Integer, Integer> found = isRecent ? Map.of() : stored.records(topic, request, deadlineNanos);
+        Map<Integer, Content> found = isRecent ? Map.of() : stored.records(topic, request, deadlineNanos);
         if (found.isEmpty()) {
             seen.put(sender, new Seen(request.sequence(), count));
             return present;
@@ -59,14 +60,19 @@ final class FirstRouting {
         IntStream others = IntStream.iterate(count, number -> number >= fewest, number -> number - 1);
         return IntStream.concat(IntStream.of(likely), others)
                 .mapToObj(number -> new RecordRouter(topic, number))
-                .filter(router -> counts(router, records, request).entrySet().containsAll(found.entrySet()))
+                .filter(router -> explains(router, records, request, found))
                 .findFirst()
                 .orElseGet(() -> new RecordRouter(topic, likely));
     }
 
-    private static Map<Integer, Integer> counts(RecordRouter router, List<Plain> records, NumberedRequest request) {
-        Map<Integer, Integer> counts = new HashMap<>();
-        records.forEach(record -> counts.merge(router.partition(record, request.sequence()), 1, Integer::sum));
-        return counts;
+    /** Returns whether a router sends to each partition exactly what that has stored of the request. */
+    private static boolean explains(
+            RecordRouter router, List<Plain> records, NumberedRequest request, Map<Integer, Content> found) {
+        Map<Integer, List<Plain>> routed =
+                records.stream().collect(Collectors.groupingBy(record -> router.partition(record, request.sequence())));
+        return found.entrySet().stream().allMatch(stored -> {
+            List<Plain> own = routed.getOrDefault(stored.getKey(), List.of());
+            return stored.getValue().matches(new Content(own.size(), RequestHash.of(own)));
+        });
     }
 }

@@ -65,7 +65,7 @@ public record JointRecords(
             PlainBatch batch = batch(place, request.records(), indexes);
             long expectedEnd = request.expectedEnds().getOrDefault(partition, NewBatch.ANY_END);
             batches.add(batch);
-            received.add(new Appends.Received(place, batch.build(request.numbered()), expectedEnd));
+            received.add(batch.received(place, request.numbered(), expectedEnd, partitions.image()));
         });
         List<Appended> appended = stored(caller.namespace(), request, received, deadlineNanos);
         Placed[] placed = new Placed[request.records().size()];
@@ -108,8 +108,8 @@ public record JointRecords(
     }
 
     private PlainBatch batch(Place place, List<Plain> records, List<Integer> indexes) {
-        int maxBytes = topics.effectiveConfig(place.topic()).maxBatchBytes();
-        PlainBatch batch = new PlainBatch(place.topic(), place.id().number(), maxBytes, wallClock.millis());
+        PlainBatch batch = new PlainBatch(
+                place.topic(), place.id().number(), topics.effectiveConfig(place.topic()), wallClock.millis());
         for (int index : indexes) {
             Plain record = records.get(index);
             Fault fault = batch.fault(record);

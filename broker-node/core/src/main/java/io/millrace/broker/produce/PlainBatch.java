@@ -1,7 +1,10 @@
 package io.millrace.broker.produce;
 
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicConfig;
+import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.produce.PlainRecords.Placed;
 import io.millrace.broker.produce.PlainRecords.Plain;
 import io.millrace.error.ErrorCode;
@@ -9,7 +12,9 @@ import io.millrace.error.Fault;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.BatchHeader;
 import io.millrace.record.Compression;
+import io.millrace.record.ReservedHeaders;
 import io.millrace.replication.Appended;
+import io.millrace.replication.state.Producer;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,21 +25,33 @@ final class PlainBatch {
     private final int partition;
     private final String resource;
     private final int maxBytes;
+    private final boolean deduplicates;
     private final long nowMillis;
     private final BatchBuilder builder = new BatchBuilder(1024);
     private final List<Integer> indexes = new ArrayList<>();
+    private final List<Plain> records = new ArrayList<>();
 
     /** @param nowMillis the timestamp of records without one */
-    PlainBatch(Topic topic, int partition, int maxBytes, long nowMillis) {
+    PlainBatch(Topic topic, int partition, TopicConfig config, long nowMillis) {
         this.partition = partition;
         this.resource = Topic.resource(topic.name(), partition);
-        this.maxBytes = maxBytes;
+        this.maxBytes = config.maxBatchBytes();
+        this.deduplicates = config.idWindowMillis() != 0;
         this.nowMillis = nowMillis;
     }
 
-    /** Returns the fault of a record that is invalid in any batch; null: the record is valid. */
+    /** Returns the fault of a client's record that is invalid in any batch; null: the record is valid. */
     @Nullable
     Fault fault(Plain record) {
+        String problem = ReservedHeaders.problem(record.headers(), deduplicates);
+        return problem == null
+                ? faultOfCopy(record)
+                : Fault.of(ErrorCode.INVALID_REQUEST, resource, "The header " + problem + ".");
+    }
+
+    /** As {@link #fault}, for a copy that the broker makes. Its headers need not have an effect. */
+    @Nullable
+    Fault faultOfCopy(Plain record) {
         Long timestamp = record.timestampMillis();
         if (timestamp != null && timestamp < 0) {
             return Fault.of(
@@ -77,6 +94,7 @@ final class PlainBatch {
         Long timestamp = record.timestampMillis();
         builder.append(timestamp == null ? nowMillis : timestamp, record.key(), record.value(), record.headers());
         indexes.add(index);
+        records.add(record);
     }
 
     boolean isEmpty() {
@@ -106,6 +124,14 @@ final class PlainBatch {
                     appended.duplicate() || first != null,
                     null);
         }
+    }
+
+    /** Returns the batch as {@link Appends} takes it. */
+    Appends.Received received(Place place, @Nullable NumberedRequest numbered, long expectedEnd, ClusterImage image) {
+        int hash = numbered != null && image.has(Formats.Capability.REQUEST_HASHES)
+                ? RequestHash.of(records)
+                : Producer.Content.NO_HASH;
+        return new Appends.Received(place, build(numbered), expectedEnd, false, TimestampLimits.NONE, hash);
     }
 
     ByteBuffer build(@Nullable NumberedRequest numbered) {

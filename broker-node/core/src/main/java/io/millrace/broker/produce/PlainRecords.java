@@ -3,6 +3,7 @@ package io.millrace.broker.produce;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.image.TopicConfig;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.metadata.routing.Waiting;
@@ -102,6 +103,14 @@ public final class PlainRecords {
         return start(caller, topicName, records, numbered, deadlineNanos).results();
     }
 
+    /** As {@link #publish}, for copies that the broker makes of stored records. Their headers are not checked. */
+    public List<Placed> publishCopies(Topic topic, List<Plain> records, long deadlineNanos) {
+        Topic current = partitions.topic(Caller.BROKER.in(topic.namespace()), topic.name());
+        Call call = new Call(current, records, null, /* areCopies= */ true, deadlineNanos);
+        call.sendAll();
+        return call.results();
+    }
+
     /**
      * As {@link #publish}, but no thread waits until the records are stored.
      *
@@ -127,7 +136,8 @@ public final class PlainRecords {
             @Nullable NumberedRequest numbered,
             long deadlineNanos) {
         caller.requireTopic(Operation.WRITE, topicName);
-        Call call = new Call(partitions.topic(caller, topicName), records, numbered, deadlineNanos);
+        Call call =
+                new Call(partitions.topic(caller, topicName), records, numbered, /* areCopies= */ false, deadlineNanos);
         call.sendAll();
         return call;
     }
@@ -181,14 +191,14 @@ public final class PlainRecords {
         caller.requireTopic(Operation.WRITE, topicName);
         Topic topic = partitions.topic(caller, topicName);
         RecordRouter router = new RecordRouter(topic);
-        int maxBytes = topics.effectiveConfig(topic).maxBatchBytes();
+        TopicConfig config = topics.effectiveConfig(topic);
         Map<PartitionId, Deque<PlainBatch>> batches = new HashMap<>();
         for (int i = 0; i < records.size(); i++) {
             Plain record = records.get(i);
             int number = router.partition(record, anyTurn);
             Deque<PlainBatch> own = batches.computeIfAbsent(Partitions.idOf(topic, number), any -> new ArrayDeque<>());
             if (own.isEmpty() || !own.getLast().hasRoom(record)) {
-                own.add(new PlainBatch(topic, number, maxBytes, wallClock.millis()));
+                own.add(new PlainBatch(topic, number, config, wallClock.millis()));
             }
             Fault fault = own.getLast().fault(record);
             if (fault != null) {
@@ -207,15 +217,22 @@ public final class PlainRecords {
         private final Topic topic;
         private final List<Plain> records;
         private final @Nullable NumberedRequest numbered;
+        private final boolean areCopies;
         private final long deadlineNanos;
         private final Placed[] placed;
         private final List<Sent> sent = new ArrayList<>();
         private final AppendOrder order = new AppendOrder();
 
-        private Call(Topic topic, List<Plain> records, @Nullable NumberedRequest numbered, long deadlineNanos) {
+        private Call(
+                Topic topic,
+                List<Plain> records,
+                @Nullable NumberedRequest numbered,
+                boolean areCopies,
+                long deadlineNanos) {
             this.topic = topic;
             this.records = records;
             this.numbered = numbered;
+            this.areCopies = areCopies;
             this.deadlineNanos = deadlineNanos;
             this.placed = new Placed[records.size()];
         }
@@ -251,7 +268,7 @@ public final class PlainRecords {
             for (int i = 0; i < indexes.size(); i++) {
                 int index = indexes.get(i);
                 Plain record = records.get(index);
-                Fault fault = batch.fault(record);
+                Fault fault = areCopies ? batch.faultOfCopy(record) : batch.fault(record);
                 if (fault != null) {
                     placed[index] = Placed.refused(place.id().number(), fault);
                     continue;
@@ -277,12 +294,11 @@ public final class PlainRecords {
         }
 
         private PlainBatch newBatch(Place place) {
-            return new PlainBatch(
-                    topic, place.id().number(), topics.effectiveConfig(topic).maxBatchBytes(), wallClock.millis());
+            return new PlainBatch(topic, place.id().number(), topics.effectiveConfig(topic), wallClock.millis());
         }
 
         private Sent flush(Place place, PlainBatch batch) {
-            Appends.Received received = new Appends.Received(place, batch.build(numbered), NewBatch.ANY_END);
+            Appends.Received received = batch.received(place, numbered, NewBatch.ANY_END, partitions.image());
             return new Sent(batch, appends.append(order, received, deadlineNanos));
         }
 

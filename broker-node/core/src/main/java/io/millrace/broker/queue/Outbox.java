@@ -8,6 +8,7 @@ import io.millrace.broker.queue.worker.Assignment;
 import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.Worker;
 import io.millrace.record.LogRecord;
+import io.millrace.record.ReservedHeaders;
 import io.millrace.replication.state.queue.QueueChange.Settlement;
 import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.QueueRecord.State;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Holds assigned records until their leases are committed, and then delivers them. Used on the queues' thread. */
 final class Outbox {
@@ -138,14 +140,35 @@ final class Outbox {
             Lease lease = new Lease(one.job(), one.worker(), row == null ? 1 : row.attempt(), now, end);
             known.leases().add(lease);
             LogRecord record = one.record();
-            if (record != null && one.isWanted()) {
+            String problem = record == null ? null : headerProblem(record);
+            if (problem != null) {
+                one.cancel();
+                undelivered.add(Settlements.rejected(lease, "The header " + problem + "."));
+            } else if (record != null && one.isWanted()) {
                 commit(one, record, lease.attempt());
             } else {
                 one.cancel();
-                undelivered.add(record == null ? Settlements.unreadable(lease) : Settlements.undelivered(lease));
+                undelivered.add(
+                        record == null
+                                ? Settlements.rejected(lease, QueueRecord.UNREADABLE)
+                                : Settlements.undelivered(lease));
             }
         }
         ends.write(undelivered);
+    }
+
+    /**
+     * Returns why a record must not be delivered without an operator's decision, or null. A redriven record has a reason, and
+     * is delivered. Share groups and AMQP queues deliver any record, because they may drop dead ones.
+     */
+    private @Nullable String headerProblem(LogRecord record) {
+        String problem = ReservedHeaders.deliveryProblem(record.headers());
+        return problem == null
+                        || queue.isOfShareGroup()
+                        || queue.isStrict()
+                        || !known.reason(record.offset()).isEmpty()
+                ? null
+                : problem;
     }
 
     private void commit(Assignment one, LogRecord record, int attempt) {

@@ -79,13 +79,14 @@ final class Settlements {
                 lease.job().facts());
     }
 
-    static Settlement unreadable(Lease lease) {
+    /** Makes a record dead before any worker has received it. */
+    static Settlement rejected(Lease lease, String reason) {
         return of(
                 Kind.REJECT,
                 lease.job().offset(),
                 lease.attempt(),
                 0,
-                QueueRecord.UNREADABLE,
+                reason,
                 lease.job().facts());
     }
 

@@ -24,6 +24,7 @@ import io.millrace.record.Compression;
 import io.millrace.record.InvalidBatchException;
 import io.millrace.replication.Appended;
 import io.millrace.replication.state.NewBatch;
+import io.millrace.replication.state.Producer;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
@@ -167,7 +168,13 @@ record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
                     .appends()
                     .append(
                             call.appendOrder(),
-                            new Received(place, batch, NewBatch.ANY_END, anyFirstSequence, timestamps(place.topic())),
+                            new Received(
+                                    place,
+                                    batch,
+                                    NewBatch.ANY_END,
+                                    anyFirstSequence,
+                                    timestamps(place.topic()),
+                                    Producer.Content.NO_HASH),
                             transaction == null ? null : transaction.add(place, header),
                             deadline)
                     .handle((appended, failure) -> {

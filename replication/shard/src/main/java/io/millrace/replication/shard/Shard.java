@@ -591,12 +591,12 @@ public final class Shard implements AutoCloseable {
     }
 
     /**
-     * Returns the number of records in a producer's recent batch that begins with this sequence; 0: there is none. Faults:
+     * Returns the content of a producer's recent batch that begins with this sequence, or null. Faults:
      * UNKNOWN_PARTITION.
      */
-    public int storedRecords(PartitionId partition, long producerId, int sequence) {
+    public Producer.@Nullable Content storedRecords(PartitionId partition, long producerId, int sequence) {
         Producer producer = viewing(partition, (rows, handle) -> ProducerRow.get(rows, handle, producerId));
-        return producer == null ? 0 : producer.recordsFrom(sequence);
+        return producer == null ? null : producer.contentFrom(sequence);
     }
 
     /** Returns the leader epochs of a partition, in ascending order. Faults: UNKNOWN_PARTITION. */

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param mirrored a link has copied the batch. It may skip offsets, and changes no state of producers or transactions
  * @param transaction null: the batch belongs to no transaction
  * @param latenessBits see {@link TimeOrder#latenessBits}, or {@link TimeOrder#UNMEASURED}
+ * @param requestHash see {@link Producer.Content#hash}
  */
 public record AppendPart(
         int partition,
@@ -35,7 +36,8 @@ public record AppendPart(
         int coordinatorEpoch,
         boolean mirrored,
         @Nullable InTransaction transaction,
-        int latenessBits) {
+        int latenessBits,
+        int requestHash) {
     private static final int TRANSACTIONAL = 0x10;
     private static final int CONTROL = 0x20;
 
@@ -75,26 +77,35 @@ public record AppendPart(
                 0,
                 mirrored,
                 null,
-                TimeOrder.UNMEASURED);
+                TimeOrder.UNMEASURED,
+                Producer.Content.NO_HASH);
     }
 
     /** Returns the part with facts after the batch. */
     public AppendPart withFacts(int bytes) {
-        return with(bytes, transaction, latenessBits);
+        return with(bytes, transaction, latenessBits, requestHash);
     }
 
     public AppendPart in(InTransaction owner) {
-        return with(factsLength, owner, latenessBits);
+        return with(factsLength, owner, latenessBits, requestHash);
     }
 
     /** Returns the part with the lateness of its records in a partition. Null timestamps were not measured. */
     public AppendPart measured(@Nullable Timestamps timestamps, Partition before) {
         return timestamps == null
                 ? this
-                : with(factsLength, transaction, TimeOrder.latenessBits(timestamps, before.maxTimestamp()));
+                : with(
+                        factsLength,
+                        transaction,
+                        TimeOrder.latenessBits(timestamps, before.maxTimestamp()),
+                        requestHash);
     }
 
-    private AppendPart with(int bytes, @Nullable InTransaction owner, int lateness) {
+    public AppendPart withRequestHash(int hash) {
+        return hash == requestHash ? this : with(factsLength, transaction, latenessBits, hash);
+    }
+
+    private AppendPart with(int bytes, @Nullable InTransaction owner, int lateness, int hash) {
         return new AppendPart(
                 partition,
                 baseOffset,
@@ -112,7 +123,8 @@ public record AppendPart(
                 coordinatorEpoch,
                 mirrored,
                 owner,
-                lateness);
+                lateness,
+                hash);
     }
 
     public long lastOffset() {

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param mirrorVersion the version of the write mode under which a link has copied the batch, which then keeps its offset
  *     and leader epoch; {@link WriteState#LOCAL}: a client of this cluster wrote it
  * @param timestamps of the records, for the partition's {@link TimeOrder}; null if the cluster's formats have none
+ * @param requestHash see {@link Producer.Content#hash}
  */
 public record NewBatch(
         PartitionId partition,
@@ -27,7 +28,8 @@ public record NewBatch(
         boolean anyFirstSequence,
         @Nullable TransactionTag transaction,
         long mirrorVersion,
-        @Nullable Timestamps timestamps) {
+        @Nullable Timestamps timestamps,
+        int requestHash) {
     public static final long ANY_END = -1;
 
     /** @throws IllegalArgumentException if the buffer contains anything but one batch */
@@ -46,7 +48,8 @@ public record NewBatch(
                 anyFirstSequence,
                 null,
                 WriteState.LOCAL,
-                null);
+                null,
+                Producer.Content.NO_HASH);
         if (header.sizeInBytes() != bytes.remaining()) {
             throw new IllegalArgumentException("the batch has " + header.sizeInBytes()
                     + " bytes according to its header, but its buffer has " + bytes.remaining());
@@ -60,17 +63,60 @@ public record NewBatch(
     /** Returns the batch with other message ids; null: none. */
     public NewBatch with(@Nullable MessageIds next) {
         return new NewBatch(
-                partition, header, bytes, expectedEnd, next, anyFirstSequence, transaction, mirrorVersion, timestamps);
+                partition,
+                header,
+                bytes,
+                expectedEnd,
+                next,
+                anyFirstSequence,
+                transaction,
+                mirrorVersion,
+                timestamps,
+                requestHash);
     }
 
     public NewBatch in(TransactionTag owner) {
         return new NewBatch(
-                partition, header, bytes, expectedEnd, ids, anyFirstSequence, owner, mirrorVersion, timestamps);
+                partition,
+                header,
+                bytes,
+                expectedEnd,
+                ids,
+                anyFirstSequence,
+                owner,
+                mirrorVersion,
+                timestamps,
+                requestHash);
     }
 
     public NewBatch measured(@Nullable Timestamps times) {
         return new NewBatch(
-                partition, header, bytes, expectedEnd, ids, anyFirstSequence, transaction, mirrorVersion, times);
+                partition,
+                header,
+                bytes,
+                expectedEnd,
+                ids,
+                anyFirstSequence,
+                transaction,
+                mirrorVersion,
+                times,
+                requestHash);
+    }
+
+    public NewBatch withRequestHash(int hash) {
+        return hash == requestHash
+                ? this
+                : new NewBatch(
+                        partition,
+                        header,
+                        bytes,
+                        expectedEnd,
+                        ids,
+                        anyFirstSequence,
+                        transaction,
+                        mirrorVersion,
+                        timestamps,
+                        hash);
     }
 
     /** Returns the batch as a link's copy, under a version of the partition's write mode. */
@@ -78,7 +124,17 @@ public record NewBatch(
         if (version == WriteState.LOCAL) {
             throw new IllegalArgumentException("a mirrored batch needs the version of its partition's write mode");
         }
-        return new NewBatch(partition, header, bytes, expectedEnd, null, false, null, version, timestamps);
+        return new NewBatch(
+                partition,
+                header,
+                bytes,
+                expectedEnd,
+                null,
+                false,
+                null,
+                version,
+                timestamps,
+                Producer.Content.NO_HASH);
     }
 
     public boolean isMirrored() {

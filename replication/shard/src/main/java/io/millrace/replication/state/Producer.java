@@ -25,7 +25,25 @@ public record Producer(short epoch, int coordinatorEpoch, long openFrom, List<Ba
     }
 
     /** A batch that was appended. Sequences wrap: {@code lastSequence} may be below {@code firstSequence}. */
-    public record Batch(int firstSequence, int lastSequence, long baseOffset, long timeMicros) {}
+    public record Batch(int firstSequence, int lastSequence, long baseOffset, long timeMicros, int requestHash) {
+        Content content() {
+            return new Content(((lastSequence - firstSequence) & Integer.MAX_VALUE) + 1, requestHash);
+        }
+    }
+
+    /**
+     * What distinguishes two batches that begin with the same sequence.
+     *
+     * @param hash of the records that a named producer has published, or {@link #NO_HASH}
+     */
+    public record Content(int records, int hash) {
+        public static final int NO_HASH = 0;
+
+        /** Returns whether the batches are the same, as far as their hashes are known. */
+        public boolean matches(Content other) {
+            return records == other.records && (hash == other.hash || hash == NO_HASH || other.hash == NO_HASH);
+        }
+    }
 
     /**
      * Returns the state after a batch. Unconditional: a new epoch or an unknown producer starts with an empty state.
@@ -35,7 +53,8 @@ public record Producer(short epoch, int coordinatorEpoch, long openFrom, List<Ba
                 part.baseSequence(),
                 sequenceAfter(part.baseSequence(), part.lastOffsetDelta()),
                 part.baseOffset(),
-                timeMicros);
+                timeMicros,
+                part.requestHash());
         if (before == null || before.epoch != part.producerEpoch()) {
             return new Producer(part.producerEpoch(), 0, -1, List.of(batch));
         }
@@ -50,25 +69,25 @@ public record Producer(short epoch, int coordinatorEpoch, long openFrom, List<Ba
         return (int) (((long) sequence + steps) & Integer.MAX_VALUE);
     }
 
-    /** Returns the earlier batch that has exactly the sequences of this part, or null. */
+    /** Returns the earlier batch that has exactly the sequences and records of this part, or null. */
     @Nullable
     public Batch find(AppendPart part) {
-        int last = sequenceAfter(part.baseSequence(), part.lastOffsetDelta());
         for (Batch batch : batches) {
-            if (batch.firstSequence() == part.baseSequence() && batch.lastSequence() == last) {
+            if (batch.firstSequence() == part.baseSequence()
+                    && batch.content().matches(new Content(part.lastOffsetDelta() + 1, part.requestHash()))) {
                 return batch;
             }
         }
         return null;
     }
 
-    /** Returns the number of records in the batch that begins with this sequence; 0: there is none. */
-    public int recordsFrom(int sequence) {
+    /** Returns the content of the batch that begins with this sequence, or null. */
+    public @Nullable Content contentFrom(int sequence) {
         return batches.stream()
                 .filter(batch -> batch.firstSequence() == sequence)
-                .mapToInt(batch -> ((batch.lastSequence() - sequence) & Integer.MAX_VALUE) + 1)
+                .map(Batch::content)
                 .findAny()
-                .orElse(0);
+                .orElse(null);
     }
 
     /**

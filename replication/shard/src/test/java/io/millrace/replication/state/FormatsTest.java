@@ -87,7 +87,7 @@ class FormatsTest {
             null);
 
     private static final Producer PRODUCER = new Producer(
-            (short) 3, 0, -1, List.of(new Producer.Batch(0, 4, 100, 77), new Producer.Batch(5, 5, 105, 88)));
+            (short) 3, 0, -1, List.of(new Producer.Batch(0, 4, 100, 77, 0), new Producer.Batch(5, 5, 105, 88, 0)));
     private static final Position POSITION =
             new Position(42, 7, MEMBER, 17, "note é", 123_456, Position.Origin.COMMITTED);
     private static final Position UNOWNED = new Position(0, 0, null, -1, "", 1, Position.Origin.INITIAL);
@@ -121,7 +121,8 @@ class FormatsTest {
                     0,
                     true,
                     null,
-                    TimeOrder.UNMEASURED)),
+                    TimeOrder.UNMEASURED,
+                    0)),
             List.of(
                     new ShardCommand.CreatePartitions(
                             List.of(new ShardCommand.NewPartition(Histories.partition(2), 5, 100))),
@@ -404,6 +405,20 @@ class FormatsTest {
     }
 
     @Test
+    void requestHashesKeepTheirBytes() {
+        Producer producer = new Producer((short) 0, 0, -1, List.of(new Producer.Batch(1, 2, 3, 4, 0xCAFEBABE)));
+        EntryHeader header = new EntryHeader(1, List.of(HEADER.parts().get(0).withRequestHash(0xCAFEBABE)), List.of());
+
+        assertThat(ProducerRow.encode(producer))
+                .asHexString()
+                .isEqualTo("02000000000000FFFFFFFFFFFFFFFF01000000010000000200000000000000030000000000000004CAFEBABE");
+        assertThat(ProducerRow.decode(ProducerRow.encode(producer))).isEqualTo(producer);
+        refuses(3, ProducerRow.encode(producer), ProducerRow::decode);
+        assertThat(HeaderCodec.encode(header)).asHexString().contains("8D01BEBAFECA");
+        assertThat(HeaderCodec.decode(HeaderCodec.encode(header))).isEqualTo(header);
+    }
+
+    @Test
     void coversEveryCommand() {
         Stream<ShardCommand<?>> inHeaders =
                 Stream.of(HEADER, CLEANING, TRIM, ON_QUEUES, MEMBERS).flatMap(header -> header.commands().stream());
@@ -424,10 +439,10 @@ class FormatsTest {
         refuses(2, OwnershipRow.encode(OWNED), value -> OwnershipRow.decode(OWNED.partition(), value));
         refuses(2, InstanceRow.encode(INSTANCE), value -> InstanceRow.decode("host-1", value));
         refuses(2, SubscriptionRow.encode(EARLY), value -> SubscriptionRow.decode("later", value));
-        refuses(5, PartitionRow.encode(PARTITION), value -> PartitionRow.decode(1, value));
+        refuses(6, PartitionRow.encode(PARTITION), value -> PartitionRow.decode(1, value));
         refuses(2, CleaningRow.encode(CLEANED), CleaningRow::decode);
         refuses(3, PositionRow.encode(POSITION), PositionRow::decode);
-        refuses(2, ProducerRow.encode(PRODUCER), ProducerRow::decode);
+        refuses(3, ProducerRow.encode(PRODUCER), ProducerRow::decode);
     }
 
     private static void refuses(int newerVersion, byte[] value, Function<byte[], Object> decode) {

@@ -66,7 +66,8 @@ public final class Histories {
                 false,
                 null,
                 WriteState.LOCAL,
-                null);
+                null,
+                Producer.Content.NO_HASH);
     }
 
     /** Applies an entry whose payload lies at the start of a file that is named after the index. */

@@ -105,6 +105,26 @@ class NumberedRequestsTest {
                 Histories.newBatch(partition, Histories.batch(records, PRODUCER, 0, number, 1)), term, 1);
     }
 
+    private static Sequencer.Assignment assignHashed(Sequencer sequencer, int number, int hash) {
+        return sequencer.assign(
+                Histories.newBatch(0, Histories.batch(3, PRODUCER, 0, number, 1))
+                        .withRequestHash(hash),
+                1,
+                1);
+    }
+
+    @Test
+    void aRetryHasTheSameHashUnlessOneOfThemIsUnknown() {
+        Sequencer sequencer = new Sequencer(Histories.applied(Histories.withPartitions(1)));
+        assertThat(assignHashed(sequencer, 1, Producer.Content.NO_HASH)).isInstanceOf(Assigned.class);
+        assertThat(assignHashed(sequencer, 2, 77)).isInstanceOf(Assigned.class);
+
+        assertThat(assignHashed(sequencer, 1, 55)).isInstanceOf(Duplicate.class);
+        assertThat(assignHashed(sequencer, 2, 77)).isInstanceOf(Duplicate.class);
+        assertThat(assignHashed(sequencer, 2, Producer.Content.NO_HASH)).isInstanceOf(Duplicate.class);
+        assertThat(assignHashed(sequencer, 2, 78)).isInstanceOf(Rejected.class);
+    }
+
     @Test
     void refusesOtherRecordsUnderANumberThatIsTaken() {
         Sequencer sequencer = new Sequencer(Histories.applied(Histories.withPartitions(1)));

@@ -26,7 +26,7 @@ final class DeadLetter {
         for (RecordHeader header : record.headers()) {
             if (header.key().equals(DeadLetterHeaders.HOPS)) {
                 hops = hops(header) + 1;
-            } else if (!isOfTheFirstLife(header.key())) {
+            } else if (!isOfTheFirstLife(header)) {
                 headers.add(header);
             }
         }
@@ -50,13 +50,15 @@ final class DeadLetter {
     /** Returns the record that takes a dead letter back to the topic of its source. */
     static Plain returned(LogRecord letter, int partition) {
         List<RecordHeader> headers = letter.headers().stream()
-                .filter(header -> !isOfTheFirstLife(header.key()))
+                .filter(header -> !isOfTheFirstLife(header))
                 .toList();
         return new Plain(letter.key(), letter.value(), headers, null, partition);
     }
 
-    private static boolean isOfTheFirstLife(String name) {
-        return name.startsWith(DeadLetterHeaders.PREFIX)
+    private static boolean isOfTheFirstLife(RecordHeader header) {
+        String name = header.key();
+        return ReservedHeaders.problem(name, header.value()) != null
+                || name.startsWith(DeadLetterHeaders.PREFIX)
                 || name.equals(ReservedHeaders.DELAY_MILLIS)
                 || name.equals(ReservedHeaders.TTL_MILLIS)
                 || name.equals(ReservedHeaders.MESSAGE_ID);

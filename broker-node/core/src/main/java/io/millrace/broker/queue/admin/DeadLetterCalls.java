@@ -3,7 +3,6 @@ package io.millrace.broker.queue.admin;
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.millrace.broker.access.Caller;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.CallPolicy;
@@ -67,8 +66,7 @@ final class DeadLetterCalls {
 
     private PublishResponse publishHere(Topic to, List<Plain> letters, long deadlineNanos) {
         PublishResponse.Builder response = PublishResponse.newBuilder();
-        for (var placed :
-                publisher.publish(Caller.BROKER.in(to.namespace()), to.name(), letters, null, deadlineNanos)) {
+        for (var placed : publisher.publishCopies(to, letters, deadlineNanos)) {
             var result = response.addResultsBuilder();
             if (placed.fault() != null) {
                 result.setError(new FaultCodec(router.self()).encode(placed.fault()));

@@ -306,6 +306,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
                 .setReplicas(metadata.image().replication())
                 .setBalance(topic.balance().text())
                 .setReadOnly(topic.mode().readOnly())
+                .setIgnoresMessageIds(topics.effectiveConfig(topic).idWindowMillis() == 0)
                 .setPartitionCount(topic.partitions().size());
         Mirror mirror = topic.mirror();
         if (mirror != null && !mirror.link().isEmpty()) {

@@ -27,6 +27,9 @@ public final class Formats {
         /** A partition stores how late its records are, and the highest timestamp that it has deleted. */
         TIME_ORDER(5),
 
+        /** The state of a named producer has a hash of the records of each recent request. */
+        REQUEST_HASHES(5),
+
         /** The metadata commands that release 0.2 added, for users, namespaces, exchanges and declared queues. */
         COMMANDS_OF_0_2(2),
 

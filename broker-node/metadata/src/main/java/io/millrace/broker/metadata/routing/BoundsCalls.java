@@ -11,6 +11,7 @@ import io.millrace.protocol.Faults;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.RetentionOutlook;
 import io.millrace.replication.shard.Shard;
+import io.millrace.replication.state.Producer;
 import io.millrace.replication.state.expiry.Pin;
 import java.util.Collections;
 import java.util.HashMap;
@@ -35,14 +36,16 @@ record BoundsCalls(Partitions partitions, Router router) {
         return new TreeMap<>(Maps.transformValues(query(topic, wanted, options, deadlineNanos), BoundsCalls::decode));
     }
 
-    Map<Integer, Integer> storedRecords(Topic topic, long producerId, int sequence, long deadlineNanos) {
+    Map<Integer, Producer.Content> storedRecords(Topic topic, long producerId, int sequence, long deadlineNanos) {
         BoundsRequest options = BoundsRequest.newBuilder()
                 .setProducerId(producerId)
                 .setSequence(sequence)
                 .build();
         return query(topic, Numbers.ALL, options, deadlineNanos).values().stream()
                 .filter(one -> one.getRequestRecords() > 0)
-                .collect(Collectors.toMap(PartitionBounds::getNumber, PartitionBounds::getRequestRecords));
+                .collect(Collectors.toMap(
+                        PartitionBounds::getNumber,
+                        one -> new Producer.Content(one.getRequestRecords(), one.getRequestHash())));
     }
 
     Set<Integer> atStart(Topic topic, Map<Integer, Long> offsets, long deadlineNanos) {
@@ -136,9 +139,11 @@ record BoundsCalls(Partitions partitions, Router router) {
                     .setOffloadedBytes(Math.min(status.bytes(), led.blockIndex().offloadedBytes(status.handle())))
                     .setOldestMillis(retention.oldestMillis())
                     .setExpiresMillis(retention.expiresMillis());
-            if (request.getProducerId() != 0) {
-                bounds.setRequestRecords(
-                        led.storedRecords(status.id(), request.getProducerId(), request.getSequence()));
+            Producer.Content stored = request.getProducerId() == 0
+                    ? null
+                    : led.storedRecords(status.id(), request.getProducerId(), request.getSequence());
+            if (stored != null) {
+                bounds.setRequestRecords(stored.records()).setRequestHash(stored.hash());
             }
             retention
                     .pins()

@@ -20,6 +20,7 @@ import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Group;
 import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.Producer;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.UnknownEntryException;
 import io.millrace.replication.state.command.CommandTypes;
@@ -351,8 +352,9 @@ public final class ShardCommands {
         return bounds.atStart(topic, offsets, deadlineNanos);
     }
 
-    /** Returns the number of stored records of a named producer's recent request, for each partition that has some. */
-    public Map<Integer, Integer> storedRecords(Topic topic, long producerId, int sequence, long deadlineNanos) {
+    /** Returns what is stored of a named producer's recent request, for each partition that has some. */
+    public Map<Integer, Producer.Content> storedRecords(
+            Topic topic, long producerId, int sequence, long deadlineNanos) {
         return bounds.storedRecords(topic, producerId, sequence, deadlineNanos);
     }
 

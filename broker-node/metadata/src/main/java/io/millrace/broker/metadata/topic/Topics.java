@@ -36,6 +36,7 @@ import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.MirrorCommand;
 import io.millrace.protocol.Faults;
+import io.millrace.replication.state.Producer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -449,7 +450,8 @@ public record Topics(
     }
 
     /** As {@link ShardCommands#storedRecords}. */
-    public Map<Integer, Integer> storedRecords(Topic topic, long producerId, int sequence, long deadlineNanos) {
+    public Map<Integer, Producer.Content> storedRecords(
+            Topic topic, long producerId, int sequence, long deadlineNanos) {
         return commands.storedRecords(topic, producerId, sequence, deadlineNanos);
     }
 

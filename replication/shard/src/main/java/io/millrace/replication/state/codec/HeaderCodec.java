@@ -85,6 +85,7 @@ public final class HeaderCodec {
                 .setLeaderEpoch(part.leaderEpoch())
                 .setCoordinatorEpoch(part.coordinatorEpoch())
                 .setAtOffset(part.mirrored())
+                .setRequestHash(part.requestHash())
                 .build();
     }
 
@@ -120,6 +121,7 @@ public final class HeaderCodec {
                         ? new AppendPart.InTransaction(
                                 transaction.getNumber(), transaction.getId(), transaction.getAborts())
                         : null,
-                part.hasLatenessBits() ? part.getLatenessBits() : TimeOrder.UNMEASURED);
+                part.hasLatenessBits() ? part.getLatenessBits() : TimeOrder.UNMEASURED,
+                part.getRequestHash());
     }
 }

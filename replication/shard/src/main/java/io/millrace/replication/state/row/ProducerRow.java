@@ -12,13 +12,15 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rows of PRODUCERS, version 1: the state of a producer on a partition. {@code partition u32, producer id i64} → epoch
+ * Rows of PRODUCERS: the state of a producer on a partition. {@code partition u32, producer id i64} → epoch
  * i16, coordinator epoch i32, first offset of the open transaction i64 (-1: none), count u8, and for each of the last
- * batches first sequence i32, last sequence i32, base offset i64, time i64.
+ * batches first sequence i32, last sequence i32, base offset i64, time i64. Version 2 adds the request hash u32 to
+ * each batch, and is written only if one of them has a hash.
  */
 public final class ProducerRow {
     private static final int FIXED = 2 + 4 + 8 + 1;
     private static final int BATCH = 4 + 4 + 8 + 8;
+    private static final byte WITH_HASHES = 2;
 
     private ProducerRow() {}
 
@@ -75,7 +77,13 @@ public final class ProducerRow {
     }
 
     public static byte[] encode(Producer producer) {
-        ByteBuffer out = RowBytes.value(FIXED + BATCH * producer.batches().size())
+        boolean hasHashes = false;
+        for (Producer.Batch batch : producer.batches()) {
+            hasHashes |= batch.requestHash() != Producer.Content.NO_HASH;
+        }
+        ByteBuffer out = RowBytes.value(
+                        hasHashes ? WITH_HASHES : RowBytes.VERSION,
+                        FIXED + batchBytes(hasHashes) * producer.batches().size())
                 .putShort(producer.epoch())
                 .putInt(producer.coordinatorEpoch())
                 .putLong(producer.openFrom())
@@ -85,12 +93,20 @@ public final class ProducerRow {
                     .putInt(batch.lastSequence())
                     .putLong(batch.baseOffset())
                     .putLong(batch.timeMicros());
+            if (hasHashes) {
+                out.putInt(batch.requestHash());
+            }
         }
         return RowBytes.bytes(out);
     }
 
+    private static int batchBytes(boolean hasHashes) {
+        return hasHashes ? BATCH + Integer.BYTES : BATCH;
+    }
+
     public static Producer decode(byte[] value) {
-        ByteBuffer in = RowBytes.open("producers", value);
+        ByteBuffer in = RowBytes.openUpTo(WITH_HASHES, "producers", value);
+        boolean hasHashes = value[0] == WITH_HASHES;
         if (in.remaining() < FIXED) {
             throw RowBytes.corrupt("producers");
         }
@@ -98,12 +114,17 @@ public final class ProducerRow {
         int coordinatorEpoch = in.getInt();
         long openFrom = in.getLong();
         int count = in.get();
-        if (count < 0 || count > Producer.BATCHES_KEPT || in.remaining() != count * BATCH) {
+        if (count < 0 || count > Producer.BATCHES_KEPT || in.remaining() != count * batchBytes(hasHashes)) {
             throw RowBytes.corrupt("producers");
         }
         List<Producer.Batch> batches = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
-            batches.add(new Producer.Batch(in.getInt(), in.getInt(), in.getLong(), in.getLong()));
+            batches.add(new Producer.Batch(
+                    in.getInt(),
+                    in.getInt(),
+                    in.getLong(),
+                    in.getLong(),
+                    hasHashes ? in.getInt() : Producer.Content.NO_HASH));
         }
         return new Producer(epoch, coordinatorEpoch, openFrom, batches);
     }

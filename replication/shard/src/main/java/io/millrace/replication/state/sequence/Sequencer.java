@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A producer that {@link Producer#isNamed} numbers its requests across all partitions, so one partition sees gaps:
  * the numbers of its batches must only rise. Such a producer has one request in flight at a time, and retries it until
  * it is stored. A lower number that is not among the last ones is refused, because it is unknown whether that request
- * was stored.
+ * was stored. So is the number of an earlier batch with other records.
  *
  * <p>A batch that was appended before is a duplicate even if its conditions no longer hold: so a retry succeeds.
  *
@@ -152,7 +152,8 @@ public final class Sequencer {
             return new Rejected(ErrorCode.INVALID_BATCH, "the partition has run out of offsets");
         }
         AppendPart part = AppendPart.of(batch, partition.handle(), partition.logEnd(), partition.leaderEpochIn(term))
-                .measured(wanted.timestamps(), partition);
+                .measured(wanted.timestamps(), partition)
+                .withRequestHash(wanted.requestHash());
         Known producer = part.isIdempotent() ? known(part) : null;
         Assignment refused = producer == null ? null : judge(part, partition, producer, wanted.anyFirstSequence());
         if (partition.write().mode() != WriteMode.WRITABLE && !(refused instanceof Duplicate)) {
@@ -334,7 +335,8 @@ public final class Sequencer {
                         ErrorCode.OUT_OF_ORDER_SEQUENCE,
                         "sequence number " + part.baseSequence()
                                 + " is out of order: the producer has already written a later request to"
-                                + " this partition, or a different request with this number");
+                                + " this partition, or other records with this number. Use a higher sequence"
+                                + " number, or a new producer name");
             }
         } else if (part.baseSequence() != expected && !(known == null && anyFirstSequence)) {
             return known == null

@@ -131,7 +131,8 @@ public final class UniqueIds {
         MessageIds stored = isEmpty ? null : ids.without(repeated::containsKey);
         return new Fresh(
                 new NewBatch(batch.partition(), left, batch.expectedEnd(), stored, batch.anyFirstSequence())
-                        .measured(batch.timestamps()),
+                        .measured(batch.timestamps())
+                        .withRequestHash(batch.requestHash()),
                 repeated);
     }
 
