@@ -78,6 +78,20 @@ class DeadLetterLimitsTest {
     }
 
     @Test
+    void aQueueMovesTheLargestMessages(Sandbox millrace, MillraceClient client) {
+        String topic = millrace.topic("orders");
+        String dead = millrace.topic("dead");
+        publish(client, topic);
+        client.queues().create(topic, topic, true, Jobs.FAST.withDeadLetterTopic(dead));
+
+        var unused = client.work(topic).handle(message -> reject());
+
+        assertThat(awaitLetters(client, dead, values.size()))
+                .extracting(ConsumerRecord::value)
+                .containsExactlyElementsOf(values);
+    }
+
+    @Test
     void aSubscriptionCopiesInstructionsWithoutTheirEffect(Sandbox millrace, MillraceClient client) {
         String topic = millrace.topic("orders");
         String dead = millrace.topic("dead");

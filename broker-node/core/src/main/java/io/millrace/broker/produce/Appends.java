@@ -79,6 +79,7 @@ public record Appends(
      * @param expectedEnd the required log end of the partition; {@link NewBatch#ANY_END}: any
      * @param anyFirstSequence whether an unknown producer may begin at another sequence than 0, as Kafka allows it
      * @param requestHash see {@link Producer.Content#hash}
+     * @param isCopy whether the broker has copied the records from another topic, so that only its own size limit applies
      */
     public record Received(
             Place place,
@@ -86,9 +87,14 @@ public record Appends(
             long expectedEnd,
             boolean anyFirstSequence,
             TimestampLimits timestamps,
-            int requestHash) {
+            int requestHash,
+            boolean isCopy) {
         public Received(Place place, ByteBuffer batch, long expectedEnd) {
-            this(place, batch, expectedEnd, false, TimestampLimits.NONE, Producer.Content.NO_HASH);
+            this(place, batch, expectedEnd, false, TimestampLimits.NONE, Producer.Content.NO_HASH, false);
+        }
+
+        Received asCopy() {
+            return new Received(place, batch, expectedEnd, anyFirstSequence, timestamps, requestHash, true);
         }
     }
 
@@ -385,7 +391,8 @@ public record Appends(
     private BatchHeader checkHeader(Received received, TopicConfig config, boolean isInTransaction) {
         Place place = received.place();
         ByteBuffer batch = received.batch();
-        int maxBytes = batchLimits.maxBytes(place.topic(), config);
+        int maxBytes =
+                received.isCopy() ? batchLimits.limits().maxBatchBytes() : batchLimits.maxBytes(place.topic(), config);
         if (batch.remaining() > maxBytes) {
             throw tooLarge(place, maxBytes, batch.remaining()).asException();
         }

@@ -44,14 +44,9 @@ final class PlainBatch {
     @Nullable
     Fault fault(Plain record) {
         String problem = ReservedHeaders.problem(record.headers(), deduplicates);
-        return problem == null
-                ? faultOfCopy(record)
-                : Fault.of(ErrorCode.INVALID_REQUEST, resource, "The header " + problem + ".");
-    }
-
-    /** As {@link #fault}, for a copy that the broker makes. Its headers need not have an effect. */
-    @Nullable
-    Fault faultOfCopy(Plain record) {
+        if (problem != null) {
+            return Fault.of(ErrorCode.INVALID_REQUEST, resource, "The header " + problem + ".");
+        }
         Long timestamp = record.timestampMillis();
         if (timestamp != null && timestamp < 0) {
             return Fault.of(
@@ -59,6 +54,23 @@ final class PlainBatch {
         }
         long bytes = BatchHeader.SIZE + bytes(record);
         return bytes <= maxBytes ? null : tooLarge("The record needs a batch of " + bytes, bytes);
+    }
+
+    /**
+     * As {@link #fault}, for a copy that the broker makes. Its headers need not have an effect. It may exceed the topic's
+     * limit, because it has added headers, and its original may have been compressed.
+     */
+    @Nullable
+    Fault faultOfCopy(Plain record, int brokerMaxBytes) {
+        long bytes = BatchHeader.SIZE + bytes(record);
+        return bytes <= brokerMaxBytes
+                ? null
+                : Fault.of(
+                        ErrorCode.BATCH_TOO_LARGE,
+                        resource,
+                        "The copy needs a batch of " + bytes + " bytes, but this broker allows " + brokerMaxBytes
+                                + ". Raise limits.max-batch-bytes.",
+                        new Fault.LimitHit("limits.max-batch-bytes", brokerMaxBytes, bytes));
     }
 
     boolean hasRoom(Plain record) {
@@ -131,7 +143,7 @@ final class PlainBatch {
         int hash = numbered != null && image.has(Formats.Capability.REQUEST_HASHES)
                 ? RequestHash.of(records)
                 : Producer.Content.NO_HASH;
-        return new Appends.Received(place, build(numbered), expectedEnd, false, TimestampLimits.NONE, hash);
+        return new Appends.Received(place, build(numbered), expectedEnd, false, TimestampLimits.NONE, hash, false);
     }
 
     ByteBuffer build(@Nullable NumberedRequest numbered) {

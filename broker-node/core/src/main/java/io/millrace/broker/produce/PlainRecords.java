@@ -268,7 +268,10 @@ public final class PlainRecords {
             for (int i = 0; i < indexes.size(); i++) {
                 int index = indexes.get(i);
                 Plain record = records.get(index);
-                Fault fault = areCopies ? batch.faultOfCopy(record) : batch.fault(record);
+                Fault fault = areCopies
+                        ? batch.faultOfCopy(
+                                record, appends.batchLimits().limits().maxBatchBytes())
+                        : batch.fault(record);
                 if (fault != null) {
                     placed[index] = Placed.refused(place.id().number(), fault);
                     continue;
@@ -299,7 +302,7 @@ public final class PlainRecords {
 
         private Sent flush(Place place, PlainBatch batch) {
             Appends.Received received = batch.received(place, numbered, NewBatch.ANY_END, partitions.image());
-            return new Sent(batch, appends.append(order, received, deadlineNanos));
+            return new Sent(batch, appends.append(order, areCopies ? received.asCopy() : received, deadlineNanos));
         }
 
         private void settle(Sent sent) {

@@ -174,7 +174,8 @@ record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
                                     NewBatch.ANY_END,
                                     anyFirstSequence,
                                     timestamps(place.topic()),
-                                    Producer.Content.NO_HASH),
+                                    Producer.Content.NO_HASH,
+                                    /* isCopy= */ false),
                             transaction == null ? null : transaction.add(place, header),
                             deadline)
                     .handle((appended, failure) -> {
