@@ -639,14 +639,23 @@ public final class Consumer implements AutoCloseable {
     /**
      * Commits the offsets of all records returned by {@link #poll}, for all claimed partitions. Blocks until the commit
      * is fsynced on a majority of replicas. A committed offset never decreases: after {@link #commitManually}, a partition
-     * whose position is below it is omitted, and otherwise the commit fails.
+     * whose position is below it is omitted, and otherwise the commit fails. In a listener that {@link #close} calls, it omits
+     * the records of the last poll, because an exception may have kept them from being processed.
      */
     public void commit() {
         Map<TopicPartition, Positions.Commit> commits = new LinkedHashMap<>();
         ownerEpochs.forEach((partition, epoch) -> commits.put(
                 partition,
                 new Positions.Commit(session.position(id(partition)), epoch, session.leaderEpoch(id(partition)), "")));
-        if (commitsManually) {
+        List<ConsumerRecord> unconfirmed = member == null ? List.of() : member.unconfirmed();
+        for (ConsumerRecord record : unconfirmed) {
+            commits.computeIfPresent(
+                    record.topicPartition(),
+                    (partition, commit) -> commit.position() <= record.offset()
+                            ? commit
+                            : Positions.Commit.at(record.offset(), ownerEpoch(partition)));
+        }
+        if (commitsManually || !unconfirmed.isEmpty()) {
             commits.entrySet()
                     .removeIf(each -> each.getValue().position() < committedOffsets.getOrDefault(each.getKey(), 0L));
         }

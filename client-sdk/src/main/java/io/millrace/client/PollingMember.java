@@ -22,6 +22,8 @@ final class PollingMember {
     private final Queue<Runnable> orders = new ConcurrentLinkedQueue<>();
     private final GroupAllotment allotment;
     private boolean isHeld;
+    private boolean isLeaving;
+    private List<ConsumerRecord> lastPoll = List.of();
 
     /** Whether the last poll threw the listener's exception. The next one returns records first, if there are any. */
     private boolean hasThrown;
@@ -79,6 +81,7 @@ final class PollingMember {
         if (isHeld) {
             return consumer.read(timeoutNanos, maxRecords);
         }
+        lastPoll = List.of();
         if (!commitsManually) {
             finishAll();
         }
@@ -123,7 +126,8 @@ final class PollingMember {
 
     private List<ConsumerRecord> read(long timeoutNanos, int maxRecords) {
         try {
-            return consumer.read(timeoutNanos, maxRecords);
+            lastPoll = consumer.read(timeoutNanos, maxRecords);
+            return lastPoll;
         } catch (MillraceException e) {
             if (allotment.isSettled(e)) {
                 return List.of();
@@ -132,8 +136,14 @@ final class PollingMember {
         }
     }
 
+    /** Returns the records that a commit must not cover: while the member leaves, an exception may have cut their processing short. */
+    List<ConsumerRecord> unconfirmed() {
+        return isLeaving ? lastPoll : List.of();
+    }
+
     /** Leaves the group, even if the listener throws. */
     void leave() {
+        isLeaving = true;
         try {
             allotment.dropLost();
             consumer.assignment().forEach(notices::revoke);

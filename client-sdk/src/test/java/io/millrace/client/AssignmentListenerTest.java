@@ -82,6 +82,28 @@ class AssignmentListenerTest {
     }
 
     @Test
+    void aCommitInRevokedOmitsTheLastPollWhenTheConsumerCloses() {
+        onRevoked = consumer::commit;
+        read(4);
+        read(1);
+
+        consumer.close();
+
+        assertThat(cluster.committed(0)).isEqualTo(4);
+    }
+
+    @Test
+    void aCommitBeforeCloseIsNotUndoneByOneInRevoked() {
+        onRevoked = consumer::commit;
+        read(5);
+        consumer.commit();
+
+        consumer.close();
+
+        assertThat(cluster.committed(0)).isEqualTo(5);
+    }
+
+    @Test
     void aCommitInRevokedReachesTheNextOwner() {
         cluster.state.addPartition("t");
         cluster.append(1, 5, 1);
