@@ -64,10 +64,11 @@ final class SchemaWire {
     }
 
     static Schemas.Encoded decode(EncodedValue message) {
+        if (!message.getWarning().isEmpty()) {
+            return new Schemas.Encoded(null, "The value is ambiguous. " + message.getWarning());
+        }
         return new Schemas.Encoded(
-                message.hasEncoded() ? message.getEncoded().toByteArray() : null,
-                message.getError(),
-                message.getWarning());
+                message.hasEncoded() ? message.getEncoded().toByteArray() : null, message.getError());
     }
 
     /** An older broker ignores the request for the exact form, and its result would have another meaning. */

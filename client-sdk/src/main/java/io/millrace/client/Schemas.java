@@ -69,16 +69,10 @@ public final class Schemas {
             int subjects, int versions, long problemCount, List<String> problems, boolean alreadyOwned) {}
 
     /**
-     * @param value the bytes for a record, or null if the JSON does not match the schema
+     * @param value the bytes for a record, or null if the JSON does not match the schema or is ambiguous
      * @param error the reason why there is no value, or an empty string
-     * @param warning why the JSON could also mean another value, or an empty string
      */
-    public record Encoded(byte @Nullable [] value, String error, String warning) {
-        /** Creates a result without a warning. */
-        public Encoded(byte @Nullable [] value, String error) {
-            this(value, error, "");
-        }
-    }
+    public record Encoded(byte @Nullable [] value, String error) {}
 
     private final UnaryCalls brokers;
 
@@ -159,7 +153,7 @@ public final class Schemas {
      * Converts JSON values to the format of Confluent's serializers, and returns a result for each. A broker does the work,
      * so this suits tools and tests. A service should use a serializer.
      *
-     * @param message the name of a Protobuf message, or null for the first one
+     * @param message the name of a Protobuf message, or null for the one that a value names, or else the first one
      * @param values JSON in UTF-8
      */
     public List<Encoded> encode(int id, @Nullable String message, List<byte[]> values) {

@@ -83,7 +83,6 @@ final class ProduceRun {
     private long sentBytes;
     private long empty;
     private long bad;
-    private long ambiguous;
     private boolean hasOtherText;
     private boolean isEndOfInput;
     private @Nullable String stopReason;
@@ -257,7 +256,6 @@ final class ProduceRun {
         if (result.value() == null) {
             badLine(line, result.error());
         } else if (!hasFailed()) {
-            warnOfAmbiguity(result.warning(), line);
             send(
                     new ProducerRecord(
                             record.topic(),
@@ -267,17 +265,6 @@ final class ProduceRun {
                             result.value(),
                             record.headers()),
                     line);
-        }
-    }
-
-    /** Only the first line is named, because a schema with similar types makes many lines ambiguous. */
-    private void warnOfAmbiguity(String warning, Line line) {
-        if (!warning.isEmpty() && ambiguous++ == 0) {
-            progress.clear();
-            terminal.err()
-                    .println(
-                            "millrace: warning: " + line.place() + " is ambiguous. " + Legible.text(warning)
-                                    + " Use --message to select a Protobuf message, or --exact here and in 'millrace consume'.");
         }
     }
 
@@ -412,9 +399,6 @@ final class ProduceRun {
         }
         if (bad > 0 && onError == OnError.SKIP) {
             text.append("; ").append(Figures.count(bad, "bad line")).append(" skipped");
-        }
-        if (ambiguous > 0) {
-            text.append("; ").append(Figures.count(ambiguous, "ambiguous line"));
         }
         if (empty > 0) {
             text.append("; ").append(Figures.count(empty, "empty line")).append(" skipped");
