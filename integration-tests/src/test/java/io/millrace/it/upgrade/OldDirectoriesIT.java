@@ -57,6 +57,7 @@ final class OldDirectoriesIT {
             }
             brokers.awaitHealthy();
             cluster.run("cluster replication 3 --wait");
+            brokers.awaitWhole();
             compareWithThirdBroker(cluster, features);
         }
     }
@@ -70,6 +71,11 @@ final class OldDirectoriesIT {
             cluster.brokers.kill(3);
             cluster.brokers.wipe(3);
             cluster.brokers.restart(3);
+            cluster.brokers.awaitReady(3);
+            cluster.brokers.awaitWhole();
+            assertThat(cluster.log(3))
+                    .as("the log of a broker that must apply all entries of the release")
+                    .doesNotContain("Installed a copy of shard 0");
             compareWithThirdBroker(cluster, features);
         }
     }
@@ -116,13 +122,10 @@ final class OldDirectoriesIT {
                 .toList();
     }
 
-    /** Broker 3 has begun with an empty directory, so it applies the entries that the release has applied on broker 1. */
+    /** Broker 3 has begun with an empty directory, and broker 1 with that of the release. */
     private static void compareWithThirdBroker(UpgradedCluster cluster, NewFeatures features) {
         ForkedCluster brokers = cluster.brokers;
-        brokers.awaitReady(3);
-        brokers.awaitWhole();
         assertThat(cluster.formats()).isEqualTo(Formats.OLDEST);
-        assertThat(cluster.log(3)).doesNotContain("Installed a copy of shard 0");
         if (!TestSize.isLarge()) {
             features.useKafkaAndAmqp();
         }
