@@ -378,9 +378,16 @@ public final class Queues {
      * Replays completed messages from an offset or a time, even while workers are active. Leased, waiting and
      * dead-lettered messages are not affected. Each call replaces the previous one, so a rewind to the end cancels a
      * rewind in progress.
+     *
+     * @throws InvalidRequestException if {@code to} is an offset, and the queue has several partitions
      */
     public List<QueueRewind> rewind(String queue, StartAt to) {
         return rewind(rewindRequest(queue).setPoint(Wire.startPoint(to)));
+    }
+
+    /** Like {@link #rewind(String, StartAt)}, for one partition. */
+    public List<QueueRewind> rewind(String queue, int partition, StartAt to) {
+        return rewind(rewindRequest(queue).setPartition(partition).setPoint(Wire.startPoint(to)));
     }
 
     /** Like {@link #rewind(String, StartAt)}, to the first message that is no older than {@code back}. */
@@ -391,6 +398,14 @@ public final class Queues {
     /** Returns what {@link #rewind(String, StartAt)} would do, without changing anything. */
     public List<QueueRewind> planRewind(String queue, StartAt to) {
         return rewind(rewindRequest(queue).setPoint(Wire.startPoint(to)).setDryRun(true));
+    }
+
+    /** Returns what {@link #rewind(String, int, StartAt)} would do, without changing anything. */
+    public List<QueueRewind> planRewind(String queue, int partition, StartAt to) {
+        return rewind(rewindRequest(queue)
+                .setPartition(partition)
+                .setPoint(Wire.startPoint(to))
+                .setDryRun(true));
     }
 
     /** Returns what {@link #rewind(String, Duration)} would do, without changing anything. */
@@ -411,14 +426,29 @@ public final class Queues {
     /**
      * Discards the waiting messages before the given point, and returns their number. Leased messages can still be
      * completed but are not retried. {@link #rewind} restores discarded messages.
+     *
+     * @throws InvalidRequestException if {@code before} is an offset, and the queue has several partitions
      */
     public long purge(String queue, StartAt before) {
         return purge(purgeRequest(queue).setBefore(Wire.startPoint(before)));
     }
 
+    /** Like {@link #purge(String, StartAt)}, for one partition. */
+    public long purge(String queue, int partition, StartAt before) {
+        return purge(purgeRequest(queue).setPartition(partition).setBefore(Wire.startPoint(before)));
+    }
+
     /** Returns how many messages {@link #purge} would discard, without changing anything. */
     public long planPurge(String queue, StartAt before) {
         return purge(purgeRequest(queue).setBefore(Wire.startPoint(before)).setDryRun(true));
+    }
+
+    /** Like {@link #planPurge(String, StartAt)}, for one partition. */
+    public long planPurge(String queue, int partition, StartAt before) {
+        return purge(purgeRequest(queue)
+                .setPartition(partition)
+                .setBefore(Wire.startPoint(before))
+                .setDryRun(true));
     }
 
     /**

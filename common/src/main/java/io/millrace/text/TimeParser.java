@@ -54,10 +54,15 @@ public record TimeParser(@Nullable ZoneId zone) {
 
     /**
      * As {@link #parse(String, Instant)}, for operations that cannot be undone. A number counts milliseconds, and is
-     * refused if its magnitude implies another unit.
+     * refused if its magnitude implies another unit. A day is refused without a zone.
      */
     public Instant parseStrictly(String text, Instant now) {
         String time = text.strip();
+        if (zone == null && (IsoTime.isDay(time) || time.matches("(?i)today|yesterday"))) {
+            throw new IllegalArgumentException(
+                    Quote.of(time)
+                            + " begins at another time in each time zone: specify one, as in --zone UTC or --zone Europe/Berlin");
+        }
         return EpochNumber.matches(time) && !time.startsWith("-")
                 ? EpochNumber.parseMillis(time).instant()
                 : parse(text, now);

@@ -143,10 +143,18 @@ class TimeParserTest {
     }
 
     @Test
+    void takesADayOnlyWithAZoneForWhatCannotBeUndone() {
+        assertThat(new TimeParser(ZoneId.of("Asia/Tokyo")).parseStrictly("2024-03-05", NOW))
+                .isEqualTo("2024-03-04T15:00:00Z");
+        for (String day : new String[] {"2024-03-05", "today", " Yesterday"}) {
+            assertThatThrownBy(() -> PLAIN.parseStrictly(day, NOW)).hasMessageContaining("--zone UTC");
+        }
+    }
+
+    @Test
     void takesNumbersInMillisecondsOnlyForWhatCannotBeUndone() {
         assertThat(PLAIN.parseStrictly("1709629620000", NOW)).isEqualTo("2024-03-05T09:07:00Z");
         assertThat(PLAIN.parseStrictly("-1h", NOW)).isEqualTo("2026-03-29T09:30:00Z");
-        assertThat(PLAIN.parseStrictly("2024-03-05", NOW)).isEqualTo("2024-03-05T00:00:00Z");
         assertThatThrownBy(() -> PLAIN.parseStrictly("1709629860000000", NOW))
                 .hasMessageContaining("in milliseconds it would be the year 56146")
                 .hasMessageContaining("in microseconds it would be 2024-03-05T09:11:00Z");

@@ -274,11 +274,25 @@ class LiveCommandsTest {
                         "        0          0              2",
                         "        1          0              1");
         fake.out.reset();
-        assertThat(run(fake.plain(), "topic", "trim", orders, "--before", "offset:1", "--yes", "-o", "json"))
+        assertThat(run(fake.plain(), "topic", "trim", orders, "--before", "offset:1", "--yes"))
+                .isEqualTo(ExitCode.USAGE.number());
+        assertThat(fake.err()).contains("offset:N requires --partitions");
+        assertThat(run(
+                        fake.plain(),
+                        "topic",
+                        "trim",
+                        orders,
+                        "--before",
+                        "offset:1",
+                        "--partitions",
+                        "0,1",
+                        "--yes",
+                        "-o",
+                        "json"))
                 .isZero();
         assertThat(fake.out()).contains("\"partition\" : 1", "\"after\" : 1");
         fake.out.reset();
-        assertThat(run(fake.plain(), "topic", "trim", orders, "--before", "offset:3", "--yes"))
+        assertThat(run(fake.plain(), "topic", "trim", orders, "--before", "offset:3", "--partitions", "0", "--yes"))
                 .isEqualTo(ExitCode.REFUSED.number());
         assertThat(fake.err()).contains("Cannot delete records before offset 3");
     }
@@ -327,6 +341,41 @@ class LiveCommandsTest {
     void showsTheSameForScriptsInTwoNotations() {
         assertThat(run(fake.plain(), "topic", "describe", orders, "-o", "yaml")).isZero();
         assertThat(fake.out()).startsWith("name: \"" + orders + "\"\n").contains("\n  - partition: 1\n");
+    }
+
+    @Test
+    void importsNoOffsetOutsideTheLog() {
+        assertThat(run(fake.plain(), "topic", "trim", orders, "--before", "end", "--yes"))
+                .isZero();
+        String file = ("{'group':'T','positions':[{'topic':'T','partition':0,'position':0},"
+                        + "{'topic':'T','partition':1,'position':9}]}")
+                .replace('\'', '"')
+                .replace("T", orders);
+
+        assertThat(run(fake.with(file, Map.of(), false), "group", "import", "-"))
+                .isEqualTo(ExitCode.FAILURE.number());
+
+        assertThat(fake.out()).contains("offsets 0 to 1 are no longer retained", "offset 9 is beyond the log end 1");
+        assertThat(run(fake.plain(), "group", "describe", orders)).isEqualTo(ExitCode.NOT_FOUND.number());
+    }
+
+    @Test
+    void anOffsetIsAppliedOnlyToNamedPartitions() {
+        assertThat(run(fake.plain(), "consume", orders, "--group", orders)).isZero();
+        assertThat(run(fake.plain(), "queue", "create", orders, "--topic", orders, "--from-start"))
+                .isZero();
+
+        for (String command :
+                List.of("group reset N --topic N --to", "queue rewind N --to", "queue purge N --yes --before")) {
+            String line = command.replace("N", orders) + " offset:1";
+            fake.err.reset();
+            assertThat(run(fake.plain(), line.split(" ", -1))).as(line).isEqualTo(ExitCode.REFUSED.number());
+            assertThat(fake.err()).contains("An offset applies to one partition, but there are 2");
+            assertThat(run(fake.plain(), (line + " --partition 0").split(" ", -1)))
+                    .as(fake.err())
+                    .isZero();
+        }
+        assertThat(fake.out()).contains(": 1 message purged");
     }
 
     @Test

@@ -137,7 +137,7 @@ class QueueCommandsTest {
     }
 
     @Test
-    void deletionsAreConfirmedOnlyOnATerminal(Sandbox millrace) {
+    void deletionsNeedAConfirmation(Sandbox millrace) {
         String queue = millrace.name("guarded");
         String topic = millrace.topic("shared");
         String discard = "queue dead " + queue + " --discard";
@@ -146,12 +146,13 @@ class QueueCommandsTest {
 
         assertThat(runOnTerminal(millrace, "no", discard)).isOne();
         assertThat(runOnTerminal(millrace, "", discard + " --yes")).isZero();
-        run(millrace, 0, "queue", "dead", queue, "--discard");
+        run(millrace, 2, "queue", "dead", queue, "--discard");
         assertThat(runOnTerminal(millrace, "", delete)).isOne();
         assertThat(fake.err()).contains(topic, "Nothing was deleted");
         assertThat(runOnTerminal(millrace, queue, delete)).isZero();
 
         run(millrace, 0, "queue", "create", queue, "--topic", millrace.topic("scripted"));
-        run(millrace, 0, "queue", "delete", queue, "--delete-topic");
+        run(millrace, 2, "queue", "delete", queue, "--delete-topic");
+        run(millrace, 0, "queue", "delete", queue, "--delete-topic", "--yes");
     }
 }

@@ -83,7 +83,7 @@ class CliIT {
         assertThat(ok(cli.run("namespace", "list", "--namespace", "acme")).out())
                 .containsPattern("(?m)^\\* +acme +1 +1$");
         refused(cli.run("namespace", "delete", "acme"), REFUSED, "NAMESPACE_NOT_EMPTY", "1 topic");
-        ok(cli.run("queue", "delete", "letters", "--delete-topic", "--namespace", "acme"));
+        ok(cli.run("queue", "delete", "letters", "--delete-topic", "--yes", "--namespace", "acme"));
         ok(cli.run("namespace", "delete", "acme"));
         ok(cli.run("topic", "describe", "letters"));
     }

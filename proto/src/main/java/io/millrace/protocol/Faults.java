@@ -36,6 +36,14 @@ public final class Faults {
         return failed(ErrorCode.INVALID_REQUEST, resource, message);
     }
 
+    /** Returns the fault of a request that applies one offset to several partitions without naming them. */
+    public static FaultException offsetWithoutPartition(String resource, int partitions) {
+        return invalid(
+                resource,
+                "An offset applies to one partition, but there are " + partitions
+                        + ". Name the partition, or use a time, the start or the end.");
+    }
+
     /** A shard that cannot serve the request now. */
     public static FaultException unavailable(String resource, String message) {
         return failed(ErrorCode.SHARD_UNAVAILABLE, resource, message);

@@ -18,7 +18,8 @@ public final class ZoneOption {
             paramLabel = "ZONE",
             converter = Converter.class,
             description = "Time zone for times without a UTC offset, such as Europe/Berlin. By default, such times"
-                    + " are rejected, and a date such as time:2001-01-08 is interpreted as UTC.")
+                    + " are rejected. A date such as time:2001-01-08 is then a day of UTC, except in commands that"
+                    + " delete, which reject it too.")
     private @Nullable ZoneId zone;
 
     private final InstantSource clock = InstantSource.system();
@@ -39,7 +40,7 @@ public final class ZoneOption {
         return new TimeParser(zone).parse(text.replaceFirst("^time:", ""), clock.instant());
     }
 
-    /** As {@link #place}, for operations that cannot be undone: the unit of a number is not guessed. */
+    /** As {@link #place}, for operations that cannot be undone: neither the unit of a number nor the zone of a day is guessed. */
     public StartAt placeOfDeletion(String text) {
         return StartPoint.parse(text, time -> new TimeParser(zone).parseStrictly(time, clock.instant()));
     }

@@ -18,8 +18,8 @@ import picocli.CommandLine.Parameters;
         name = "import",
         header = "Import a group's committed offsets from a file.",
         description = "Sets the offsets that 'millrace group export' wrote, in the same or another cluster."
-                + " Creates the group if it does not exist. An offset that is out of range is replaced by"
-                + " the nearest valid offset.",
+                + " Creates the group if it does not exist. An offset that is outside its partition's log is not"
+                + " imported, and the exit code is 1.",
         footer = {
             "",
             "Examples:",

@@ -31,17 +31,24 @@ record PositionImport(MillraceClient client, String group) {
             for (SavedPositions.Saved each : some) {
                 TopicPartition partition = each.topicPartition();
                 PartitionDescription found = there.get(partition);
-                plan.add(
-                        found == null
-                                ? new ResetPosition(partition, "the partition does not exist", -1, -1)
-                                : new ResetPosition(
-                                        partition,
-                                        "",
-                                        known.getOrDefault(partition, -1L),
-                                        Math.max(found.logStart(), Math.min(found.logEnd(), each.position()))));
+                String problem = found == null ? "the partition does not exist" : problem(each.position(), found);
+                plan.add(new ResetPosition(
+                        partition,
+                        problem,
+                        known.getOrDefault(partition, -1L),
+                        problem.isEmpty() ? each.position() : -1));
             }
         });
         return plan;
+    }
+
+    /** Returns why a group cannot continue at this offset without missing records; empty if it can. */
+    private static String problem(long offset, PartitionDescription partition) {
+        if (offset < partition.logStart()) {
+            return "offsets " + offset + " to " + (partition.logStart() - 1)
+                    + " are no longer retained; to skip them, import " + partition.logStart();
+        }
+        return offset > partition.logEnd() ? "offset " + offset + " is beyond the log end " + partition.logEnd() : "";
     }
 
     /** Returns the partitions of a topic; empty if there is no such topic. */

@@ -27,17 +27,20 @@ final class QueueDeadCommand extends DeadMessageCommand {
 
     @Option(
             names = {"-y", "--yes"},
-            description = "Do not prompt for confirmation of --discard. Without a terminal, there is no prompt.")
+            description = "Confirm --discard without a prompt. Required if there is no terminal.")
     private boolean yes;
 
     @Override
     protected void check() {
         dryRun |= !discards;
+        rejectIf(
+                !dryRun && !yes && !Confirmation.isPossible(terminal),
+                "cannot prompt for confirmation without a terminal; use --yes to discard the messages");
     }
 
     @Override
     protected ExitCode run(MillraceClient client) throws IOException {
-        if (discards && !dryRun && !yes && Confirmation.isPossible(terminal) && !isConfirmed(client)) {
+        if (!dryRun && !yes && !isConfirmed(client)) {
             printError("Nothing was deleted.");
             return ExitCode.FAILURE;
         }

@@ -36,12 +36,19 @@ final class QueueDeleteCommand extends ClientCommand {
 
     @Option(
             names = {"-y", "--yes"},
-            description = "Do not prompt for confirmation of --delete-topic. Without a terminal, there is no prompt.")
+            description = "Confirm --delete-topic without a prompt. Required if there is no terminal.")
     private boolean yes;
 
     @Override
+    protected void check() {
+        rejectIf(
+                deletesTopic && !yes && !Confirmation.isPossible(terminal),
+                "cannot prompt for confirmation without a terminal; use --yes to delete the topic and all its records");
+    }
+
+    @Override
     protected ExitCode run(MillraceClient client) throws IOException {
-        if (deletesTopic && !yes && Confirmation.isPossible(terminal) && !isConfirmed(client)) {
+        if (deletesTopic && !yes && !isConfirmed(client)) {
             printError("Nothing was deleted.");
             return ExitCode.FAILURE;
         }

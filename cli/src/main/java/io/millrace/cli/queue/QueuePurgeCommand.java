@@ -5,6 +5,7 @@ import io.millrace.cli.output.Figures;
 import io.millrace.client.QueueInspector;
 import io.millrace.client.Queues;
 import io.millrace.client.StartAt;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -19,7 +20,7 @@ import picocli.CommandLine.Option;
             "",
             "Examples:",
             "  millrace queue purge emails --dry-run",
-            "  millrace queue purge emails --before time:2026-01-31 --yes",
+            "  millrace queue purge emails --before time:2026-01-31 --zone UTC --yes",
             "  millrace queue purge emails --dead --reason 'no such address' --yes"
         })
 final class QueuePurgeCommand extends QueueChange {
@@ -29,6 +30,13 @@ final class QueuePurgeCommand extends QueueChange {
             description = "Purge only messages before this position: end, offset:N or time:T. Default:"
                     + " ${DEFAULT-VALUE}.")
     private String before = "end";
+
+    @Option(
+            names = "--partition",
+            paramLabel = "N",
+            description =
+                    "Purge only the waiting messages of this partition. An offset requires it if there are several.")
+    private @Nullable Integer partition;
 
     @Mixin
     private ZoneOption zone = new ZoneOption();
@@ -66,6 +74,7 @@ final class QueuePurgeCommand extends QueueChange {
         rejectIf(selected.isSet() && !dead, "--exact-reason and --range require --dead");
         rejectIf(selected.isSet() && !reason.isEmpty(), "--exact-reason and --range cannot be combined with --reason");
         rejectIf(dead && !before.equals("end"), "--before cannot be used with --dead");
+        rejectIf(dead && partition != null, "--partition cannot be used with --dead; use --range");
         rejectIf(dryRun == yes, "specify either --yes to purge the messages or --dry-run to count them");
     }
 
@@ -81,6 +90,9 @@ final class QueuePurgeCommand extends QueueChange {
         }
         if (dead) {
             return dryRun ? queues.planPurgeDead(name, reason) : queues.purgeDead(name, reason);
+        }
+        if (partition != null) {
+            return dryRun ? queues.planPurge(name, partition, place) : queues.purge(name, partition, place);
         }
         return dryRun ? queues.planPurge(name, place) : queues.purge(name, place);
     }

@@ -8,9 +8,12 @@ import io.millrace.cli.output.Table;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.QueueRewind;
 import io.millrace.client.Queues;
+import io.millrace.client.StartAt;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -28,12 +31,19 @@ final class QueueRewindCommand extends ListingCommand {
     @Parameters(paramLabel = "QUEUE", description = "Queue name.")
     private String name = "";
 
+    @Option(
+            names = "--partition",
+            paramLabel = "N",
+            description = "Rewind only this partition. An offset requires it if there are several.")
+    private @Nullable Integer partition;
+
     @Mixin
     private RewindOptions options = new RewindOptions();
 
     @Override
     protected void check() {
         reject(options.problem());
+        rejectIf(partition != null && options.apply(place -> false, back -> true), "--partition requires --to");
     }
 
     @Override
@@ -56,9 +66,16 @@ final class QueueRewindCommand extends ListingCommand {
         return ExitCode.OK;
     }
 
+    private List<QueueRewind> rewind(Queues queues, StartAt place) {
+        if (partition == null) {
+            return options.isDryRun() ? queues.planRewind(name, place) : queues.rewind(name, place);
+        }
+        return options.isDryRun() ? queues.planRewind(name, partition, place) : queues.rewind(name, partition, place);
+    }
+
     private List<QueueRewind> rewind(Queues queues) {
         return options.apply(
-                place -> options.isDryRun() ? queues.planRewind(name, place) : queues.rewind(name, place),
+                place -> rewind(queues, place),
                 back -> options.isDryRun() ? queues.planRewind(name, back) : queues.rewind(name, back));
     }
 }

@@ -26,6 +26,9 @@ final class JobProcess implements QueueHandler {
     /** EX_DATAERR of sysexits.h: the data are invalid, and a retry cannot help. */
     static final int REJECT = 65;
 
+    /** The shell's exit codes for a command that is not executable, and for one that was not found. */
+    private static final List<Integer> NOT_RUN = List.of(126, 127);
+
     private final List<String> command;
     private final PrintStream out;
     private final Charset charset;
@@ -72,6 +75,12 @@ final class JobProcess implements QueueHandler {
             String said = output.lastLine().isEmpty() ? "" : ": " + output.lastLine();
             if (exitCode == REJECT) {
                 throw new PoisonException("exit code " + exitCode + said);
+            }
+            if (NOT_RUN.contains(exitCode)) {
+                throw new CliException(
+                        ExitCode.FAILURE,
+                        "cannot run the command (exit code " + exitCode + said
+                                + "). Correct --exec; the message remains in the queue");
             }
             if (exitCode != 0) {
                 throw new FailedJobException("exit code " + exitCode + said);

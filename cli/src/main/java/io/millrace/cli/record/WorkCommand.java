@@ -22,7 +22,8 @@ import picocli.CommandLine.Parameters;
                     + " MILLRACE_ATTEMPT, MILLRACE_FAILURES, MILLRACE_TIMESTAMP, and MILLRACE_HEADER_... for"
                     + " each header.",
             "The command has no time limit. Exit code 0 acknowledges the message, and 65 marks it as"
-                    + " dead immediately. With any other exit code, the message is retried until it reaches"
+                    + " dead immediately. 126 and 127 mean that the command could not be run: the worker stops, and"
+                    + " the message stays in the queue. With any other exit code, the message is retried until it reaches"
                     + " the queue's failure limit."
         },
         footer = {

@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
         footer = {
             "",
             "Examples:",
-            "  millrace topic trim flights --before time:2026-01-31 --dry-run",
+            "  millrace topic trim flights --before time:2026-01-31 --zone UTC --dry-run",
             "  millrace topic trim flights --before offset:100000 --partitions 3 --yes",
             "  millrace topic trim flights --before end --yes"
         })
@@ -50,7 +50,8 @@ final class TopicTrimCommand extends ListingCommand {
             names = "--partitions",
             paramLabel = "N",
             split = ",",
-            description = "Comma-separated list of partitions. Default: all partitions.")
+            description =
+                    "Comma-separated list of partitions. Default: all partitions. An offset requires it if there are several.")
     private List<Integer> partitions = new ArrayList<>();
 
     @Option(names = "--dry-run", description = "Show the result without changing anything.")
@@ -83,6 +84,10 @@ final class TopicTrimCommand extends ListingCommand {
         for (PartitionDescription partition : admin.describeTopic(name).partitions()) {
             held.put(partition.partition(), partition.logStart());
         }
+        rejectIf(
+                place instanceof StartAt.Offset && partitions.isEmpty() && held.size() > 1,
+                "--before offset:N requires --partitions, because offsets are specific to a partition, and the topic has "
+                        + held.size());
         Map<Integer, Long> starts = starts(admin, partitions.isEmpty() ? List.copyOf(held.keySet()) : partitions);
         Map<Integer, Long> begun = dryRun ? starts : admin.trimTopic(name, starts);
         List<TrimmedPartition> trimmed = new ArrayList<>();

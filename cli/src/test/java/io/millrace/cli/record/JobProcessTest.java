@@ -58,6 +58,16 @@ class JobProcessTest {
         assertThat(out.toString(StandardCharsets.UTF_8)).isEqualTo("done\n");
     }
 
+    /** {@code WorkRun} stops at this exception, and counts no failure of the message. */
+    @Test
+    void aCommandThatCannotBeRunIsNoFailureOfTheMessage() {
+        for (String command : List.of("./missing.sh", "/dev/null")) {
+            assertThatThrownBy(() -> handle(command, "k", new byte[0]))
+                    .isInstanceOf(CliException.class)
+                    .hasMessageContainingAll("cannot run the command", command);
+        }
+    }
+
     @Test
     void takesReasonFromTheLastLine() {
         assertThatThrownBy(() -> handle("echo one; echo; printf two; exit 65", "k", new byte[0]))

@@ -119,6 +119,9 @@ public record GroupAdmin(
                 orders.add(new PositionOrder(partition, start, value, kind));
             }
         }
+        if (start == Subscription.Start.AT_OFFSET && selection.numbers().isEmpty() && orders.size() > 1) {
+            throw Faults.offsetWithoutPartition(known.resource(), orders.size());
+        }
         List<Reset> results = new ArrayList<>(
                 dryRun
                         ? carryOut(known, orders, deadlineNanos)

@@ -5,6 +5,7 @@ import com.google.common.collect.Maps;
 import io.grpc.MethodDescriptor;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.forward.Forwarding;
+import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Destination;
 import io.millrace.broker.metadata.routing.ItemResult;
@@ -13,6 +14,7 @@ import io.millrace.error.Effect;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.management.wire.DeadMessageTally;
+import io.millrace.protocol.Faults;
 import io.millrace.v1.DescribeQueueRequest;
 import io.millrace.v1.DescribeQueueResponse;
 import io.millrace.v1.ErrorDetail;
@@ -148,6 +150,9 @@ public record OperatorRequests(QueueRouter router, Caller caller, LongSupplier d
 
     public RewindQueueResponse rewind(
             RewindQueueRequest request, Function<RewindQueueRequest, RewindQueueResponse> here) {
+        if (request.getPoint().hasOffset() && !request.hasPartition()) {
+            requireOnePartition(request.getQueue());
+        }
         return split(request.getQueue(), request.hasPartition(), request.getPartition()).stream()
                 .map(number -> request.toBuilder().setPartition(number).build())
                 .map(part -> atReplica(
@@ -157,6 +162,9 @@ public record OperatorRequests(QueueRouter router, Caller caller, LongSupplier d
     }
 
     public PurgeQueueResponse purge(PurgeQueueRequest request, Function<PurgeQueueRequest, PurgeQueueResponse> here) {
+        if (request.getBefore().hasOffset() && !request.hasPartition() && !request.getDead()) {
+            requireOnePartition(request.getQueue());
+        }
         return split(request.getQueue(), request.hasPartition(), request.getPartition()).stream()
                 .map(number -> request.toBuilder().setPartition(number).build())
                 .map(part -> atReplica(
@@ -165,6 +173,14 @@ public record OperatorRequests(QueueRouter router, Caller caller, LongSupplier d
                         .setMessages(all.getMessages() + more.getMessages())
                         .build())
                 .orElseGet(() -> here.apply(request));
+    }
+
+    private void requireOnePartition(String queue) {
+        Topic topic = topic(queue);
+        if (topic != null && topic.partitions().size() > 1) {
+            throw Faults.offsetWithoutPartition(
+                    QueueEntry.resource(queue), topic.partitions().size());
+        }
     }
 
     /** Resolves one partition after the other, and leaves the rest to the next call when the time is up. */

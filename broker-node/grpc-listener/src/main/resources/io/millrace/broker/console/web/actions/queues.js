@@ -167,17 +167,21 @@ export const rewindQueue = (queue) => ({
   title: `Rewind ${queue}`,
   rights: [['alter', 'queue', queue]],
   danger: true,
-  fields: positionFields('Rewind to', ['start', 'time', 'offset']),
+  fields: [
+    ...positionFields('Rewind to', ['start', 'time', 'offset']),
+    { name: 'partition', label: 'Partition', type: 'number', placeholder: 'all', when: ({ point }) => point === 'offset' },
+  ],
   async plan(values) {
     const { point, argument } = positionOf(values);
-    const { partitions } = await call('Queue.RewindQueue', { queue, point, dryRun: true });
+    const request = { queue, point, partition: values.partition ? Number(values.partition) : undefined };
+    const { partitions } = await call('Queue.RewindQueue', { ...request, dryRun: true });
     return {
       effect: `Delivers up to ${plural(
         sum(partitions, ({ from, to }) => Number(to) - Number(from)),
         'completed message',
       )} again.`,
-      command: command('queue rewind', [queue], { to: argument }),
-      run: () => call('Queue.RewindQueue', { queue, point }).then(() => `Rewound ${queue}. The messages appear as consumers ask for them.`),
+      command: command('queue rewind', [queue], { to: argument, partition: values.partition }),
+      run: () => call('Queue.RewindQueue', request).then(() => `Rewound ${queue}. The messages appear as consumers ask for them.`),
     };
   },
 });

@@ -107,6 +107,7 @@ export const trimTopic = ({ name, partitionCount }) => ({
   async plan(values) {
     const { point, argument } = positionOf(values);
     const numbers = values.partition ? [Number(values.partition)] : [...Array(partitionCount).keys()];
+    if (values.point === 'offset' && numbers.length > 1) throw new Error('An offset applies to one partition. Enter the partition.');
     const answers = checked(
       (await call('Fetch.ListOffsets', { queries: numbers.map((partition) => ({ topic: name, partition, point })) })).answers,
     );
