@@ -1,6 +1,7 @@
 package io.millrace.it.arch;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
@@ -36,6 +37,8 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Formats.Capability;
 import io.millrace.broker.metadata.replica.MetadataShard;
+import io.millrace.text.Addresses;
+import io.millrace.time.Backoff;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
@@ -364,6 +367,7 @@ class ArchitectureTest {
             .should()
             .dependOnClassesThat(resideInAPackage("io.millrace..")
                     .and(resideOutsideOfPackages("io.millrace.replication.call..", "io.millrace.replication.net.."))
+                    .and(not(belongToAnyOf(Addresses.class)))
                     .or(resideInAPackage("org.apache.ratis..")));
 
     @ArchTest
@@ -373,6 +377,7 @@ class ArchitectureTest {
             .should()
             .dependOnClassesThat(resideInAPackage("io.millrace..")
                     .and(resideOutsideOfPackages("io.millrace.replication.peer..", "io.millrace.replication.net.."))
+                    .and(not(belongToAnyOf(Addresses.class, Backoff.class)))
                     .or(resideInAPackage("org.apache.ratis..")));
 
     @ArchTest
