@@ -4,6 +4,7 @@ import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Bounds;
+import io.millrace.broker.metadata.routing.CallPolicy;
 import io.millrace.broker.metadata.routing.CallTarget;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Numbers;
@@ -25,6 +26,10 @@ import org.slf4j.LoggerFactory;
 
 /** Raises the log starts of a topic's partitions, concurrently. Blocks. After a fault, a retry continues from there. */
 record TopicTrim(Topic topic, ShardCommands commands, long deadlineNanos) {
+    /** A trim that ends inside an offloaded block is unavailable until the leader has loaded that block. */
+    private static final CallPolicy POLICY =
+            CallPolicy.QUICK_FAILOVER.alsoRetrying(fault -> fault.code() == ErrorCode.SHARD_UNAVAILABLE);
+
     private static final Logger LOG = LoggerFactory.getLogger(TopicTrim.class);
 
     TopicTrim {
@@ -90,7 +95,7 @@ record TopicTrim(Topic topic, ShardCommands commands, long deadlineNanos) {
     /** Trims a partition in several commands. */
     private CompletableFuture<Long> trim(CallScope scope, int number, long start) {
         var trim = new ShardCommand.TrimPartition(new PartitionId(topic.id(), number), start);
-        return commands.submit(scope, CallTarget.partition(trim.partition()), trim, topic.resource())
+        return commands.router().atLeader(scope, CallTarget.partition(trim.partition()), POLICY, leader -> commands.submitAt(leader, trim, topic.resource()))
                 .thenCompose(trimmed -> {
                     if (trimmed.logStart() < start) {
                         return trim(scope, number, start);
