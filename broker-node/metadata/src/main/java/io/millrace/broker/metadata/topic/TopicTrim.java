@@ -95,7 +95,12 @@ record TopicTrim(Topic topic, ShardCommands commands, long deadlineNanos) {
     /** Trims a partition in several commands. */
     private CompletableFuture<Long> trim(CallScope scope, int number, long start) {
         var trim = new ShardCommand.TrimPartition(new PartitionId(topic.id(), number), start);
-        return commands.router().atLeader(scope, CallTarget.partition(trim.partition()), POLICY, leader -> commands.submitAt(leader, trim, topic.resource()))
+        return commands.router()
+                .atLeader(
+                        scope,
+                        CallTarget.partition(trim.partition()),
+                        POLICY,
+                        leader -> commands.submitAt(leader, trim, topic.resource()))
                 .thenCompose(trimmed -> {
                     if (trimmed.logStart() < start) {
                         return trim(scope, number, start);
