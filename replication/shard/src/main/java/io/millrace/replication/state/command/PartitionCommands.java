@@ -27,6 +27,7 @@ import io.millrace.replication.state.UnknownEntryException;
 import io.millrace.replication.state.mirror.WriteRefusals;
 import io.millrace.replication.state.mode.WriteState;
 import io.millrace.replication.state.queue.DeletedMessages;
+import io.millrace.replication.state.queue.QueueChange.Range;
 import io.millrace.replication.state.row.AbortedRows;
 import io.millrace.replication.state.row.BlockRows;
 import io.millrace.replication.state.row.EpochRow;
@@ -167,7 +168,10 @@ final class PartitionCommands {
                     new Fault.OffsetRange(partition.logStart(), partition.logEnd(), wanted, wanted));
         }
         long start = DeletedMessages.reachable(rows, partition.handle(), command.queues(), wanted);
-        command.queues().forEach(queue -> DeletedMessages.trim(rows, partition, queue, start, context.timeMicros()));
+        Range log = new Range(partition.logStart(), partition.logEnd());
+        command.queues()
+                .forEach(queue ->
+                        DeletedMessages.trim(rows, partition.handle(), log, queue, start, context.timeMicros()));
         if (start <= partition.logStart()) {
             return new PartitionTrimmed(partition.logStart(), 0, 0);
         }

@@ -1,7 +1,6 @@
 package io.millrace.replication.state.queue;
 
 import com.google.common.collect.Lists;
-import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.queue.QueueChange.Range;
 import io.millrace.replication.state.queue.QueueRecord.State;
 import io.millrace.storage.Rows;
@@ -39,22 +38,23 @@ public final class DeletedMessages {
      * Expires all messages below an offset. It must be called before the extents are dropped, since they show how many
      * offsets have a record.
      *
+     * @param log the offsets of the partition before the trim
      * @param end is {@link #reachable}
      */
-    public static void trim(Rows rows, Partition partition, UUID queue, long end, long timeMicros) {
-        QueueKeys keys = new QueueKeys(partition.handle(), queue);
+    public static void trim(Rows rows, int partition, Range log, UUID queue, long end, long timeMicros) {
+        QueueKeys keys = new QueueKeys(partition, queue);
         QueueMark mark = QueueRows.mark(rows, keys);
         if (mark == null) {
             return;
         }
         Range again = mark.orders().again();
         long expired = 0;
-        long from = Math.max(partition.logStart(), again.isEmpty() ? mark.low() : Math.min(mark.low(), again.from()));
-        for (Stored some : stored(rows, partition.handle(), from, end)) {
-            expired += Math.min(some.records(), wanted(rows, partition.handle(), queue, mark, some.offsets()));
+        long from = Math.max(log.from(), again.isEmpty() ? mark.low() : Math.min(mark.low(), again.from()));
+        for (Stored some : stored(rows, partition, from, end)) {
+            expired += Math.min(some.records(), wanted(rows, partition, queue, mark, some.offsets()));
         }
-        OpenQueue open = new OpenQueue(rows, keys, mark, partition.logEnd(), timeMicros);
-        for (QueueRecord record : rowsIn(rows, partition.handle(), queue, new Range(0, end), MAX_ROWS)) {
+        OpenQueue open = new OpenQueue(rows, keys, mark, log.to(), timeMicros);
+        for (QueueRecord record : rowsIn(rows, partition, queue, new Range(0, end), MAX_ROWS)) {
             open.move(record, QueueRecord.acked(record.offset(), record.attempt()));
             expired += record.state() == State.EXPIRED ? 0 : 1;
         }

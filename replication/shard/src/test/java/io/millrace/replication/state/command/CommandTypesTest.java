@@ -170,6 +170,13 @@ class CommandTypesTest {
                     new QueueResult.Imported(9)),
             onQueue(new QueueChange.Detach(true), new QueueResult.DeadLeft(3)));
 
+    @Test
+    void aTrimThatNamesQueuesHasItsGoldenBytes() throws IOException {
+        example(new TrimPartition(PARTITION, 7, 0, null, List.of(ID)), new PartitionTrimmed(2, 3, 4))
+                .check("f2012a0a140a1000000000000000010000000000000002100510072a1000000000000000030000000000000004"
+                        + " f20106080210031804");
+    }
+
     private record Example<R extends CommandResult>(ShardCommand<R> command, R result) {
         void check(String line) throws IOException {
             byte[] request = HexFormat.of().parseHex(line.substring(0, line.indexOf(' ')));
