@@ -69,7 +69,7 @@ class UpgradeIT {
                 assertAll(features::useAll, () -> check(load));
             }
             brokers.stop(1);
-            assertThat(cluster.refusal(1, Release.LATEST)).containsIgnoringCase("upgrade");
+            assertThat(cluster.refusal(1, Release.LATEST)).contains("NEWER_FORMAT");
         }
     }
 
