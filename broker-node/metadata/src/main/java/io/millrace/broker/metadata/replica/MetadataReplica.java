@@ -230,7 +230,9 @@ public final class MetadataReplica implements AutoCloseable {
 
     private MetadataChange changeAll(List<MetadataEntry> wanted, long term) {
         requireLeading(term);
-        List<CompletableFuture<MetadataChange>> submitted = commands.addAll(wanted, term, EntryDecision::excess);
+        List<CompletableFuture<MetadataChange>> submitted = sharesEntries(machine.image())
+                ? commands.addAll(wanted, term, EntryDecision::excess)
+                : wanted.stream().map(command -> submit(command.toBuilder(), term)).toList();
         long version = 0;
         List<Optional<Fault>> refusals = new ArrayList<>();
         for (CompletableFuture<MetadataChange> each : submitted) {
@@ -258,8 +260,7 @@ public final class MetadataReplica implements AutoCloseable {
     private CompletableFuture<MetadataChange> submit(MetadataEntry.Builder command, long term) {
         try {
             ClusterImage image = machine.image();
-            if (image.formats() < Formats.OLDEST) {
-                // A broker that missed the upgrade may not know lists of commands. It would skip them, and diverge.
+            if (!sharesEntries(image)) {
                 return propose(command, term, EntryDecision::fault).thenApply(MetadataReplica::change);
             }
             requireLeading(term);
@@ -269,6 +270,11 @@ public final class MetadataReplica implements AutoCloseable {
         } catch (FaultException e) {
             return CompletableFuture.failedFuture(e);
         }
+    }
+
+    /** A broker that missed the upgrade may not know lists of commands. It would skip them, and diverge. */
+    private static boolean sharesEntries(ClusterImage image) {
+        return image.formats() >= Formats.OLDEST;
     }
 
     private static MetadataChange change(MetadataMachine.Applied applied) {

@@ -11,6 +11,7 @@ import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.routing.MetadataChange;
 import io.millrace.error.FaultException;
+import io.millrace.internal.v1.CommandList;
 import io.millrace.internal.v1.MetadataEntry;
 import io.millrace.internal.v1.RaiseFormats;
 import io.millrace.internal.v1.TakeProducerIds;
@@ -29,6 +30,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -57,6 +59,24 @@ final class MetadataReplicaTest {
     @Test
     void belowTheOldestFormatsEachChangeHasAnEntryAndAllWaitForTheDisksTogether() throws Exception {
         write(false, CHANGES);
+    }
+
+    /** The reconciler confirms pending topics in lists, also while the broker waits to raise the formats. */
+    @Test
+    void belowTheOldestFormatsEachCommandOfAListHasAnEntry() {
+        try (ShardLog files = files();
+                MetadataReplica replica = new MetadataReplica(
+                        LocalReplicatedLog.open(files, machine, 1, LocalReplicatedLog.Hook.NONE),
+                        machine,
+                        index,
+                        Time.system(),
+                        Duration.ofSeconds(20))) {
+            MetadataChange change = replica.change(MetadataEntry.newBuilder()
+                    .setList(CommandList.newBuilder().addCommands(takeId()).addCommands(takeId())));
+
+            assertThat(change.refusals()).containsExactly(Optional.empty(), Optional.empty());
+            assertThat(index.applied().raftIndex()).isEqualTo(2);
+        }
     }
 
     @Test
