@@ -88,7 +88,7 @@ final class ReleaseCheck {
             String version = peers.status(peer.broker(), calls.clock().getAsLong() + ANSWER_NANOS)
                     .build()
                     .version();
-            return version.equals(UnsupportedRelease.VERSION) ? Release.UNSUPPORTED : Release.SUPPORTED;
+            return UnsupportedRelease.hasVersion(version) ? Release.UNSUPPORTED : Release.SUPPORTED;
         } catch (FaultException e) {
             return Release.UNKNOWN; // A broker has no status while it starts or stops.
         }

@@ -5,10 +5,15 @@ import io.millrace.error.Fault;
 
 /** The refusal to start beside a broker whose release is too old for a rolling upgrade to this one. Pure. */
 public final class UnsupportedRelease {
-    /** The version that releases 0.1 to 0.4 report. Only this distinguishes 0.4 from 0.5, which has the same formats. */
-    public static final String VERSION = "0.1.0-SNAPSHOT";
-
     private UnsupportedRelease() {}
+
+    /**
+     * Returns whether a broker's version is that of such a release. Only this distinguishes 0.4 from 0.5, which has the
+     * same formats. Releases 0.1 to 0.4 report {@code 0.1.0-SNAPSHOT}, unless they were packaged with their own number.
+     */
+    public static boolean hasVersion(String version) {
+        return version.matches("0\\.[1-4]\\..*");
+    }
 
     public static Fault fault(Peer other) {
         return Fault.of(
