@@ -135,6 +135,17 @@ class LauncherTest {
         assertThat(launch(Map.of("CLASSPATH", "."), command)).containsSequence("-cp", jars.get(0) + ":" + jars.get(1));
     }
 
+    @Test
+    void refusesAReleaseThatWasExtractedOverAnother() throws Exception {
+        Path lib = home.toRealPath().resolve("lib");
+        Files.createFile(lib.resolve("millrace-cli-0.1.0-SNAPSHOT.jar"));
+        Files.createFile(lib.resolve("millrace-cli-0.6.0.jar"));
+
+        assertThat(launch(Map.of(), "broker"))
+                .containsExactly("millrace: " + lib
+                        + " contains the jars of several releases. Extract the archive into an empty directory.");
+    }
+
     @ParameterizedTest
     @CsvSource({"1GB,1G", "4GiB,4G", "512m,512m", "2g,2g", "1073741824,1073741824"})
     void takesTheHeapWithTheUnitsOfOtherSizes(String typed, String option) throws Exception {
