@@ -105,7 +105,7 @@ public final class BackupReport {
     private static String verification(Backups.Status status) {
         Backups.Verification last = status.verification();
         if (last == null) {
-            return "not yet. Run 'millrace backup verify'. After an upgrade, run 'millrace cluster finalize' first.";
+            return "not yet. Run 'millrace backup verify'.";
         }
         String read = last.checkedBytes() < last.totalBytes()
                 ? "a sample of " + Figures.bytes(last.checkedBytes())

@@ -232,7 +232,9 @@ public final class MetadataReplica implements AutoCloseable {
         requireLeading(term);
         List<CompletableFuture<MetadataChange>> submitted = sharesEntries(machine.image())
                 ? commands.addAll(wanted, term, EntryDecision::excess)
-                : wanted.stream().map(command -> submit(command.toBuilder(), term)).toList();
+                : wanted.stream()
+                        .map(command -> submit(command.toBuilder(), term))
+                        .toList();
         long version = 0;
         List<Optional<Fault>> refusals = new ArrayList<>();
         for (CompletableFuture<MetadataChange> each : submitted) {
