@@ -172,6 +172,6 @@ final class SchemaValidationTest {
         return broker.broker
                 .core()
                 .plainRecords()
-                .publishLater(Caller.BROKER, TOPIC, records, null, deadlineNanos, Runnable::run);
+                .publish(Caller.BROKER, TOPIC, records, null, deadlineNanos, Runnable::run);
     }
 }

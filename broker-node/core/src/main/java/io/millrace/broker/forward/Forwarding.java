@@ -232,13 +232,14 @@ public final class Forwarding implements AutoCloseable {
 
     /** Executes a unary call, with each part at its leader. No thread waits for the other brokers. */
     public <Q, A, I, R> CompletableFuture<A> scatter(
-            SplitCall<Q, A, I, R> split, Q request, long deadlineNanos, Function<Q, A> here) {
+            SplitCall<Q, A, I, R> split, Q request, long deadlineNanos, Function<Q, CompletableFuture<A>> here) {
         return new Scatter<>(split, router, this, request, here).start(scope(deadlineNanos));
     }
 
     /** As {@link #scatter}, but blocks for up to the deadline. */
     public <Q, A, I, R> A call(SplitCall<Q, A, I, R> split, Q request, long deadlineNanos, Function<Q, A> here) {
-        return router.await(deadlineNanos, new Scatter<>(split, router, this, request, here)::start);
+        Function<Q, CompletableFuture<A>> answered = here.andThen(CompletableFuture::completedFuture);
+        return router.await(deadlineNanos, new Scatter<>(split, router, this, request, answered)::start);
     }
 
     /** Runs an idempotent operation on this thread, and repeats it while its leaders change and its client waits. */

@@ -23,17 +23,17 @@ import java.util.stream.IntStream;
  * @param here answers the parts that this broker leads, and may block
  */
 record Scatter<Q, A, I, R>(
-        SplitCall<Q, A, I, R> split, Router router, Forwarding forwarding, Q request, Function<Q, A> here) {
+        SplitCall<Q, A, I, R> split, Router router, Forwarding forwarding, Q request, Function<Q, CompletableFuture<A>> here) {
     /** A fault of the whole call is thrown if this broker answers all parts. Otherwise it becomes the error of each part. */
     CompletableFuture<A> start(CallScope scope) {
         List<I> parts = split.parts().apply(request);
         int[] leaders = parts.stream().mapToInt(this::leader).toArray();
         if (IntStream.of(leaders).allMatch(leader -> leader == Forwarding.HERE)) {
-            return CompletableFuture.completedFuture(response(split.results().apply(here.apply(request))));
+            return here.apply(request).thenApply(split.results()).thenApply(this::response);
         }
         // The items are indexes, because a request may have equal parts.
         List<Integer> indexes = IntStream.range(0, parts.size()).boxed().toList();
-        // The local parts block the calling thread, so they start last. In a task of their own they would bypass the
+        // The local parts may block the calling thread, so they start last. In a task of their own they would bypass the
         // turns that connections take on the pool.
         List<Integer> localLast = indexes.stream()
                 .sorted(Comparator.comparing(i -> leaders[i] == Forwarding.HERE))
@@ -55,7 +55,7 @@ record Scatter<Q, A, I, R>(
                         request,
                         indexes.stream().map(split.parts().apply(request)::get).toList());
         CompletableFuture<A> response =
-                leader.isLocal() ? CompletableFuture.completedFuture(here.apply(share)) : forward(leader, share);
+                leader.isLocal() ? here.apply(share) : forward(leader, share);
         return response.thenApply(split.results()).thenApply(results -> {
             if (results.size() != indexes.size()) {
                 throw forwarding

@@ -90,56 +90,34 @@ public final class PlainRecords {
     private record Sent(PlainBatch batch, CompletableFuture<Appended> appended) {}
 
     /**
-     * Stores records, and returns their places in the same order. Blocks for up to the deadline. A fault of the whole topic is thrown.
+     * Stores records, and returns their places in the same order. No thread waits until they are stored. A fault of the whole
+     * topic is thrown.
      *
      * @param numbered null: a retry of the request is stored again
-     */
-    public List<Placed> publish(
-            Caller caller,
-            String topicName,
-            List<Plain> records,
-            @Nullable NumberedRequest numbered,
-            long deadlineNanos) {
-        return start(caller, topicName, records, numbered, deadlineNanos).results();
-    }
-
-    /** As {@link #publish}, for copies that the broker makes of stored records. Their headers are not checked. */
-    public List<Placed> publishCopies(Topic topic, List<Plain> records, long deadlineNanos) {
-        Topic current = partitions.topic(Caller.BROKER.in(topic.namespace()), topic.name());
-        Call call = new Call(current, records, null, /* areCopies= */ true, deadlineNanos);
-        call.sendAll();
-        return call.results();
-    }
-
-    /**
-     * As {@link #publish}, but no thread waits until the records are stored.
-     *
      * @param executor completes the future
      */
-    public CompletableFuture<List<Placed>> publishLater(
+    public CompletableFuture<List<Placed>> publish(
             Caller caller,
             String topicName,
             List<Plain> records,
             @Nullable NumberedRequest numbered,
             long deadlineNanos,
             Executor executor) {
-        Call call = start(caller, topicName, records, numbered, deadlineNanos);
+        caller.requireTopic(Operation.WRITE, topicName);
+        Call call =
+                new Call(partitions.topic(caller, topicName), records, numbered, /* areCopies= */ false, deadlineNanos);
+        call.sendAll();
         return CompletableFuture.allOf(call.sent.stream().map(Sent::appended).toArray(CompletableFuture[]::new))
                 .orTimeout(deadlineNanos - nanos.getAsLong(), TimeUnit.NANOSECONDS)
                 .handleAsync((done, failure) -> call.results(), executor);
     }
 
-    private Call start(
-            Caller caller,
-            String topicName,
-            List<Plain> records,
-            @Nullable NumberedRequest numbered,
-            long deadlineNanos) {
-        caller.requireTopic(Operation.WRITE, topicName);
-        Call call =
-                new Call(partitions.topic(caller, topicName), records, numbered, /* areCopies= */ false, deadlineNanos);
+    /** As {@link #publish}, for copies that the broker makes of stored records. Their headers are not checked. Blocks. */
+    public List<Placed> publishCopies(Topic topic, List<Plain> records, long deadlineNanos) {
+        Topic current = partitions.topic(Caller.BROKER.in(topic.namespace()), topic.name());
+        Call call = new Call(current, records, null, /* areCopies= */ true, deadlineNanos);
         call.sendAll();
-        return call;
+        return call.results();
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.millrace.broker.forward;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Context;
@@ -13,6 +14,7 @@ import io.millrace.v1.ListOffsetsResponse;
 import io.millrace.v1.OffsetAnswer;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -51,7 +53,7 @@ final class ScatterTest {
 
     private CompletableFuture<ListOffsetsResponse> scatter(int... partitions) {
         return rig.forwarding.scatter(
-                SplitCalls.LIST_OFFSETS, request(partitions), rig.deadline(), own -> answer(1, own));
+                SplitCalls.LIST_OFFSETS, request(partitions), rig.deadline(), own -> completedFuture(answer(1, own)));
     }
 
     @Test
@@ -96,12 +98,27 @@ final class ScatterTest {
         var response = rig.forwarding.scatter(SplitCalls.LIST_OFFSETS, request(0, 1), rig.deadline(), own -> {
             assertThat(Thread.currentThread()).isSameAs(caller);
             assertThat(rig.forwarding.traffic().requests()).isEqualTo(1);
-            return answer(1, own);
+            return completedFuture(answer(1, own));
         });
 
         assertThat(response.get().getAnswersList())
                 .extracting(OffsetAnswer::getOffset)
                 .containsExactly(1L, 2L);
+    }
+
+    @Test
+    void noThreadWaitsForLocalParts() throws Exception {
+        var stored = new CompletableFuture<Void>();
+        Function<ListOffsetsRequest, CompletableFuture<ListOffsetsResponse>> here = own -> stored.thenApply(done -> answer(1, own));
+
+        var local = rig.forwarding.scatter(SplitCalls.LIST_OFFSETS, request(0), rig.deadline(), here);
+        var mixed = rig.forwarding.scatter(SplitCalls.LIST_OFFSETS, request(0, 1), rig.deadline(), here);
+
+        assertThat(local).isNotDone();
+        assertThat(mixed).isNotDone();
+        stored.complete(null);
+        assertThat(local.get().getAnswersList()).extracting(OffsetAnswer::getOffset).containsExactly(1L);
+        assertThat(mixed.get().getAnswersList()).extracting(OffsetAnswer::getOffset).containsExactly(1L, 2L);
     }
 
     @Test
@@ -112,7 +129,7 @@ final class ScatterTest {
                 client,
                 () -> rig.forwarding.scatter(SplitCalls.LIST_OFFSETS, request(0, 1), rig.deadline(), own -> {
                     assertThat(Context.current()).isSameAs(client);
-                    return answer(1, own);
+                    return completedFuture(answer(1, own));
                 }));
 
         assertThat(response.get().getAnswersList()).noneMatch(OffsetAnswer::hasError);

@@ -55,6 +55,7 @@ import io.millrace.v1.SubscribeResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
@@ -286,14 +287,16 @@ public final class FetchService implements FetchServiceGrpc.AsyncService, Bindab
                 responses,
                 errors,
                 () -> RequestMemory.keptDuring(() -> others == null
-                        ? searches(request)
-                                .start(Context.current().fixedContextExecutor(blocking))
-                                .thenApply(FetchService::offsets)
+                        ? offsetsLater(request)
                         : others.scatter(
                                 SplitCalls.LIST_OFFSETS,
                                 request,
                                 deadlines.ofParts(SplitCalls.LIST_OFFSETS),
-                                this::offsetsHere)));
+                                this::offsetsLater)));
+    }
+
+    private CompletableFuture<ListOffsetsResponse> offsetsLater(ListOffsetsRequest request) {
+        return searches(request).start(Context.current().fixedContextExecutor(blocking)).thenApply(FetchService::offsets);
     }
 
     /** Answers the call that runs on this thread. */

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores records of clients without a batch encoder, at the leaders of their partitions. Thread safe. It blocks only
- * for the local part of a forwarded or atomic request, and to find how a retry was first routed. The grant of the request covers the memory.
+ * for the local part of an atomic request, and to find how a retry was first routed. The grant of the request covers the memory.
  *
  * @param forwarding null: the broker is standalone
  * @param executor builds the responses
@@ -65,9 +65,7 @@ public record Publishing(
             return publishJointly(caller, request, others, deadlineNanos);
         }
         if (others == null) {
-            return plain.publishLater(
-                            caller, request.getTopic(), records(request), numbered(request), deadlineNanos, executor)
-                    .thenApply(this::response);
+            return publishHere(caller, request, deadlineNanos);
         }
         return others.scatter(
                 SplitCalls.publish(request.getTopic()),
@@ -133,8 +131,8 @@ public record Publishing(
         return routed.build();
     }
 
-    private PublishResponse publishHere(Caller caller, PublishRequest request, long deadlineNanos) {
-        return response(plain.publish(caller, request.getTopic(), records(request), numbered(request), deadlineNanos));
+    private CompletableFuture<PublishResponse> publishHere(Caller caller, PublishRequest request, long deadlineNanos) {
+        return plain.publish(caller, request.getTopic(), records(request), numbered(request), deadlineNanos, executor).thenApply(this::response);
     }
 
     private PublishResponse response(List<PlainRecords.Placed> placed) {
