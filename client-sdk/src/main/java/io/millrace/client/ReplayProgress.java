@@ -9,7 +9,7 @@ import java.util.List;
  * @param total the offsets between the start and {@code end}
  * @param isCaughtUp whether all records before {@code end} were returned. New records do not change it; a seek back does
  * @param end where the replay is caught up. Store it, and pass it to {@link Replay#to} to keep this end after a restart
- * @param warnings why records of the range may be missing, such as a start time before the oldest retained record. They are
- *     also logged
+ * @param warnings what the program should know, such as a wait for an open transaction, or that the oldest records have
+ *     expired before the first fetch. They are also logged
  */
 public record ReplayProgress(long done, long total, boolean isCaughtUp, Bookmark end, List<String> warnings) {}
