@@ -256,6 +256,7 @@ final class ReplaysTest {
         assertThatThrownBy(() -> read(request(3, 7))).hasMessageContaining("time range is incomplete");
         assertThatThrownBy(() -> subscribe(request(3, 7).getBaseBuilder().setStopAtEnd(true)))
                 .hasMessageContaining("time range is incomplete");
+        assertThat(consume(options(3, 7)).err()).contains("a start time, add --skip-lost");
         assertThat(consume(options(3, 7) + " --skip-lost").lines()).containsExactlyInAnyOrder("4", "5", "6");
         assertThat(search(3).err()).contains("time range is incomplete");
         assertBetween(4, 7, "4", "5", "6");

@@ -110,7 +110,7 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
             case OFFSET_OUT_OF_RANGE ->
                 failure instanceof OffsetOutOfRangeException range && range.lostFrom() == range.lostTo()
                         ? "Show the available offsets with 'millrace topic describe TOPIC'."
-                        : "Show the available offsets with 'millrace topic describe TOPIC'. With a bookmark or a group,"
+                        : "Show the available offsets with 'millrace topic describe TOPIC'. With a bookmark, a group or a start time,"
                                 + " add --skip-lost to 'millrace consume'. Otherwise, use --from start to read from the earliest offset.";
             case SHARD_UNAVAILABLE -> isOfConnection(failure) ? unreached(text(failure), bootstrap) : "";
             case DEADLINE_EXCEEDED, NOT_LEADER, STOPPING -> unreached(text(failure), bootstrap);

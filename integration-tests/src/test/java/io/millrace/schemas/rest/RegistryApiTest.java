@@ -103,7 +103,8 @@ final class RegistryApiTest {
                 null,
                 0);
         assertThat(core().plainRecords()
-                        .publish(inside, "_schemas", List.of(record), null, deadline(), Runnable::run).join()
+                        .publish(inside, "_schemas", List.of(record), null, deadline(), Runnable::run)
+                        .join()
                         .get(0)
                         .fault())
                 .isNull();

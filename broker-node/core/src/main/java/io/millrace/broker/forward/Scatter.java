@@ -23,7 +23,11 @@ import java.util.stream.IntStream;
  * @param here answers the parts that this broker leads, and may block
  */
 record Scatter<Q, A, I, R>(
-        SplitCall<Q, A, I, R> split, Router router, Forwarding forwarding, Q request, Function<Q, CompletableFuture<A>> here) {
+        SplitCall<Q, A, I, R> split,
+        Router router,
+        Forwarding forwarding,
+        Q request,
+        Function<Q, CompletableFuture<A>> here) {
     /** A fault of the whole call is thrown if this broker answers all parts. Otherwise it becomes the error of each part. */
     CompletableFuture<A> start(CallScope scope) {
         List<I> parts = split.parts().apply(request);
@@ -33,7 +37,8 @@ record Scatter<Q, A, I, R>(
         }
         // The items are indexes, because a request may have equal parts.
         List<Integer> indexes = IntStream.range(0, parts.size()).boxed().toList();
-        // The local parts may block the calling thread, so they start last. In a task of their own they would bypass the
+        // The local parts may block the calling thread, so they start last. In a task of their own they would bypass
+        // the
         // turns that connections take on the pool.
         List<Integer> localLast = indexes.stream()
                 .sorted(Comparator.comparing(i -> leaders[i] == Forwarding.HERE))
@@ -54,8 +59,7 @@ record Scatter<Q, A, I, R>(
                 .apply(
                         request,
                         indexes.stream().map(split.parts().apply(request)::get).toList());
-        CompletableFuture<A> response =
-                leader.isLocal() ? here.apply(share) : forward(leader, share);
+        CompletableFuture<A> response = leader.isLocal() ? here.apply(share) : forward(leader, share);
         return response.thenApply(split.results()).thenApply(results -> {
             if (results.size() != indexes.size()) {
                 throw forwarding

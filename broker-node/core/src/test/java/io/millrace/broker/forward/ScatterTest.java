@@ -109,7 +109,8 @@ final class ScatterTest {
     @Test
     void noThreadWaitsForLocalParts() throws Exception {
         var stored = new CompletableFuture<Void>();
-        Function<ListOffsetsRequest, CompletableFuture<ListOffsetsResponse>> here = own -> stored.thenApply(done -> answer(1, own));
+        Function<ListOffsetsRequest, CompletableFuture<ListOffsetsResponse>> here =
+                own -> stored.thenApply(done -> answer(1, own));
 
         var local = rig.forwarding.scatter(SplitCalls.LIST_OFFSETS, request(0), rig.deadline(), here);
         var mixed = rig.forwarding.scatter(SplitCalls.LIST_OFFSETS, request(0, 1), rig.deadline(), here);
@@ -117,8 +118,12 @@ final class ScatterTest {
         assertThat(local).isNotDone();
         assertThat(mixed).isNotDone();
         stored.complete(null);
-        assertThat(local.get().getAnswersList()).extracting(OffsetAnswer::getOffset).containsExactly(1L);
-        assertThat(mixed.get().getAnswersList()).extracting(OffsetAnswer::getOffset).containsExactly(1L, 2L);
+        assertThat(local.get().getAnswersList())
+                .extracting(OffsetAnswer::getOffset)
+                .containsExactly(1L);
+        assertThat(mixed.get().getAnswersList())
+                .extracting(OffsetAnswer::getOffset)
+                .containsExactly(1L, 2L);
     }
 
     @Test

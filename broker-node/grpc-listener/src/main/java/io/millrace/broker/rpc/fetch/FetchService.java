@@ -296,7 +296,9 @@ public final class FetchService implements FetchServiceGrpc.AsyncService, Bindab
     }
 
     private CompletableFuture<ListOffsetsResponse> offsetsLater(ListOffsetsRequest request) {
-        return searches(request).start(Context.current().fixedContextExecutor(blocking)).thenApply(FetchService::offsets);
+        return searches(request)
+                .start(Context.current().fixedContextExecutor(blocking))
+                .thenApply(FetchService::offsets);
     }
 
     /** Answers the call that runs on this thread. */

@@ -173,7 +173,8 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
     private <Q, A, I, R> CompletableFuture<A> atLeaders(SplitCall<Q, A, I, R> split, Q request, Function<Q, A> here) {
         return forwarding == null
                 ? CompletableFuture.completedFuture(here.apply(request))
-                : forwarding.scatter(split, request, deadlines.ofParts(split), here.andThen(CompletableFuture::completedFuture));
+                : forwarding.scatter(
+                        split, request, deadlines.ofParts(split), here.andThen(CompletableFuture::completedFuture));
     }
 
     private @Nullable Forwarding others() {

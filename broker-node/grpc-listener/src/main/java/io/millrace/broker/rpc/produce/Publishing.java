@@ -132,7 +132,8 @@ public record Publishing(
     }
 
     private CompletableFuture<PublishResponse> publishHere(Caller caller, PublishRequest request, long deadlineNanos) {
-        return plain.publish(caller, request.getTopic(), records(request), numbered(request), deadlineNanos, executor).thenApply(this::response);
+        return plain.publish(caller, request.getTopic(), records(request), numbered(request), deadlineNanos, executor)
+                .thenApply(this::response);
     }
 
     private PublishResponse response(List<PlainRecords.Placed> placed) {
