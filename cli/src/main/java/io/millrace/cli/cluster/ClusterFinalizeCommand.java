@@ -1,8 +1,12 @@
 package io.millrace.cli.cluster;
 
+import io.millrace.cli.command.CliException;
 import io.millrace.cli.command.ClientCommand;
 import io.millrace.cli.command.ExitCode;
+import io.millrace.client.ClusterDescription;
+import io.millrace.client.ClusterDescription.Broker;
 import io.millrace.client.MillraceClient;
+import java.util.List;
 import picocli.CommandLine.Command;
 
 /** {@code cluster finalize}. */
@@ -16,8 +20,10 @@ import picocli.CommandLine.Command;
 final class ClusterFinalizeCommand extends ClientCommand {
     @Override
     protected ExitCode run(MillraceClient client) {
-        int before = client.admin().describeCluster().formats();
+        ClusterDescription cluster = client.admin().describeCluster();
+        int before = cluster.formats();
         int now = client.admin().finalizeFormats();
+        requireComplete(cluster.brokers(), now);
         print(
                 now > before
                         ? "finalized the upgrade: the cluster writes formats " + now + " (previously " + before + ")"
@@ -25,5 +31,22 @@ final class ClusterFinalizeCommand extends ClientCommand {
                                 + ", the newest that all brokers support");
         BalanceReport.query(client).ifPresent(report -> report.printExclusions(this::printError));
         return ExitCode.OK;
+    }
+
+    /** Fails if some brokers have kept the cluster from the formats that the others support. */
+    static void requireComplete(List<Broker> brokers, int formats) {
+        List<Broker> members = brokers.stream()
+                .filter(broker -> !broker.state().equals("removed"))
+                .toList();
+        if (members.stream().anyMatch(broker -> broker.formats() > formats)) {
+            List<Integer> older = members.stream()
+                    .filter(broker -> broker.formats() <= formats)
+                    .map(Broker::id)
+                    .toList();
+            throw new CliException(
+                    ExitCode.REFUSED,
+                    "the upgrade is not finalized, because the brokers " + older + " support only formats " + formats
+                            + ". Upgrade them, and run this command again");
+        }
     }
 }
