@@ -18,7 +18,6 @@ import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -29,6 +28,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -169,7 +169,7 @@ public final class RetentionSweep {
                     continue; // it remains due
                 }
             }
-            note(partition.id(), Expiry.pins(rows, partition, limits, queues, asOf), start);
+            note(partition.id(), Expiry.lowestPin(rows, partition, limits, queues, asOf), start);
             ExtentRow first = ExtentRows.locate(rows, partition.handle(), start);
             due.put(
                     partition.id(),
@@ -182,14 +182,13 @@ public final class RetentionSweep {
      * Records and logs which groups and queues keep expired records, and which have lost some because they read too
      * slowly.
      */
-    private void note(PartitionId partition, List<Pin> pins, long start) {
-        if (pins.isEmpty()) {
+    private void note(PartitionId partition, @Nullable Pin last, long start) {
+        if (last == null) {
             pinned.remove(partition);
             lossy.remove(partition);
             return;
         }
         pinned.add(partition);
-        Pin last = Collections.min(pins, Comparator.comparingLong(Pin::offset));
         if (last.offset() < start && lossy.add(partition)) {
             LOG.warn(
                     "Partition {}: records from offset {} are expiring before group or queue {} has consumed them: its lag exceeds the topic's retention limit for unconsumed records",

@@ -7,8 +7,10 @@ import io.millrace.replication.state.queue.QueueRows;
 import io.millrace.storage.Rows;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
+import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which records of a partition have expired. Pure. The leader calls it for each read, and periodically to
@@ -48,26 +50,31 @@ public final class Expiry {
      * call covers only a part of them.
      */
     public static long keptFrom(Rows rows, Partition partition, Retention limits, List<UUID> queues, long nowMillis) {
-        long free = expiredUpTo(rows, partition, limits, nowMillis);
-        return free == partition.logStart()
-                ? free
-                : towardsPins(free, rows, partition, limits, Pin.holding(rows, partition, limits, queues), nowMillis);
+        if (!isExpired(partition.logStart(), rows, partition, limits, nowMillis)) {
+            return partition.logStart();
+        }
+        long needed = neededFrom(rows, partition, Pin.holding(rows, partition, limits, queues));
+        long free = expiredUpTo(rows, partition, limits, nowMillis, needed);
+        if (free <= needed) {
+            return free;
+        }
+        long allowed = withinUnconsumed(needed, rows, partition, limits, nowMillis);
+        return Math.min(allowed, expiredUpTo(rows, partition, limits, nowMillis, allowed));
     }
 
     /** Returns the offset below which work queues allow compaction. It does not divide an extent. */
     public static long compactableTo(
             Rows rows, Partition partition, Retention limits, List<UUID> queues, long nowMillis) {
-        return towardsPins(
-                partition.logEnd(), rows, partition, limits, Pin.ofQueues(rows, partition, queues), nowMillis);
+        long needed = neededFrom(rows, partition, Pin.ofQueues(rows, partition, queues));
+        return needed >= partition.logEnd()
+                ? partition.logEnd()
+                : withinUnconsumed(needed, rows, partition, limits, nowMillis);
     }
 
-    /** Lowers an offset to the first record that pins keep, within the limits for unconsumed records. */
-    private static long towardsPins(
-            long offset, Rows rows, Partition partition, Retention limits, List<Pin> pins, long nowMillis) {
-        long needed = neededFrom(rows, partition, pins);
-        return needed >= offset
-                ? offset
-                : Math.min(offset, Math.max(needed, expiredUpTo(rows, partition, limits.ofUnconsumed(), nowMillis)));
+    /** Raises the first needed offset as far as the limits for unconsumed records require. */
+    private static long withinUnconsumed(
+            long needed, Rows rows, Partition partition, Retention limits, long nowMillis) {
+        return Math.max(needed, expiredUpTo(rows, partition, limits.ofUnconsumed(), nowMillis));
     }
 
     /**
@@ -76,7 +83,7 @@ public final class Expiry {
     public static long heldMillis(Rows rows, Partition partition, Retention limits, UUID queue, long nowMillis) {
         long needed = QueueRows.neededFrom(rows, partition.handle(), queue, partition.logStart());
         ExtentRow extent = needed < partition.logEnd() ? ExtentRows.locate(rows, partition.handle(), needed) : null;
-        return extent == null || extent.lastOffset() >= expiredUpTo(rows, partition, limits, nowMillis)
+        return extent == null || !isExpired(extent.lastOffset(), rows, partition, limits, nowMillis)
                 ? 0
                 : Math.max(1, nowMillis - extent.appendedMillisAt(needed));
     }
@@ -92,6 +99,16 @@ public final class Expiry {
                 : Pin.holding(rows, partition, limits, queues).stream()
                         .filter(pin -> pin.offset() < free)
                         .toList();
+    }
+
+    /** Returns the lowest of the {@link #pins}, or null. Unlike them, it reads no extents after the pinned one. */
+    public static @Nullable Pin lowestPin(
+            Rows rows, Partition partition, Retention limits, List<UUID> queues, long nowMillis) {
+        return Pin.holding(rows, partition, limits, queues).stream()
+                .min(Comparator.comparingLong(Pin::offset))
+                .filter(pin ->
+                        isExpired(Math.max(pin.offset(), partition.logStart()), rows, partition, limits, nowMillis))
+                .orElse(null);
     }
 
     /** A log start that one apply can reach, and how many extents it drops. */
@@ -117,8 +134,21 @@ public final class Expiry {
 
     /** Returns the log start if no group or queue needed any record. */
     static long expiredUpTo(Rows rows, Partition partition, Retention limits, long nowMillis) {
+        return expiredUpTo(rows, partition, limits, nowMillis, Long.MAX_VALUE);
+    }
+
+    /**
+     * A backlog can keep a partition far above its size limit, and it is then checked every second. So the search ends
+     * as soon as its result is above {@code offset}.
+     */
+    private static long expiredUpTo(Rows rows, Partition partition, Retention limits, long nowMillis, long offset) {
         return Math.max(
-                tooOldUpTo(rows, partition, limits.millis(), nowMillis), tooMuchUpTo(rows, partition, limits.bytes()));
+                tooOldUpTo(rows, partition, limits.millis(), nowMillis),
+                tooMuchUpTo(rows, partition, limits.bytes(), offset));
+    }
+
+    private static boolean isExpired(long offset, Rows rows, Partition partition, Retention limits, long nowMillis) {
+        return expiredUpTo(rows, partition, limits, nowMillis, offset) > offset;
     }
 
     private static long tooOldUpTo(Rows rows, Partition partition, long limitMillis, long nowMillis) {
@@ -133,7 +163,7 @@ public final class Expiry {
     }
 
     /** Returns up to where records exceed the size limit; at least {@code limitBytes} bytes are kept. */
-    private static long tooMuchUpTo(Rows rows, Partition partition, long limitBytes) {
+    private static long tooMuchUpTo(Rows rows, Partition partition, long limitBytes, long offset) {
         long[] excess = {partition.bytes() - limitBytes};
         long[] start = {partition.logStart()};
         if (excess[0] <= 0) {
@@ -146,7 +176,7 @@ public final class Expiry {
                 return false;
             }
             start[0] = extent.lastOffset() + 1;
-            return --left[0] > 0;
+            return --left[0] > 0 && start[0] <= offset;
         });
         return start[0];
     }

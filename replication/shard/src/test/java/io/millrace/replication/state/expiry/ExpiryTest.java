@@ -1,6 +1,7 @@
 package io.millrace.replication.state.expiry;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatException;
 
 import io.millrace.error.ErrorCode;
 import io.millrace.replication.state.AppendPart;
@@ -13,9 +14,11 @@ import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.Retention;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.ShardCommand.InitPosition;
+import io.millrace.replication.state.ShardCommand.OnQueue;
 import io.millrace.replication.state.ShardCommand.PartitionTrimmed;
 import io.millrace.replication.state.ShardCommand.SetPosition;
 import io.millrace.replication.state.ShardCommand.TrimPartition;
+import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.storage.Family;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
@@ -111,6 +114,32 @@ class ExpiryTest {
         assertThat(keptFrom(new Retention(2_000, Retention.UNLIMITED, 0, 200)))
                 .as("200 bytes are kept for groups")
                 .isEqualTo(6);
+    }
+
+    @Test
+    void theCheckOfASizeLimitDoesNotReadTheBacklogOfAQueue() {
+        UUID queue = new UUID(3, 1);
+        append(1, 100);
+        append(1, 100);
+        execute(new OnQueue(Histories.partition(0), queue, new QueueChange.Attach(false)));
+        for (int i = 0; i < 1_000; i++) {
+            append(1, 100);
+        }
+        // These rows cannot be decoded, so the checks fail if they scan them.
+        Partition partition = Histories.get(rows, 0);
+        for (int offset = 10; offset < 1_000; offset++) {
+            ExtentRow extent = Objects.requireNonNull(ExtentRows.locate(rows, partition.handle(), offset));
+            rows.put(Family.EXTENTS, extent.key(), new byte[0]);
+        }
+        Retention limits = new Retention(Retention.UNLIMITED, 300, 0, 0);
+        assertThatException().isThrownBy(() -> keptFrom(limits));
+
+        assertThat(Expiry.keptFrom(rows, partition, limits, List.of(queue), millis))
+                .isEqualTo(2);
+        assertThat(Expiry.lowestPin(rows, partition, limits, List.of(queue), millis))
+                .isEqualTo(new Pin(queue, 2));
+        assertThat(Expiry.heldMillis(rows, partition, limits, queue, millis + 7))
+                .isEqualTo(7);
     }
 
     /** Their rows have no time. */
