@@ -9,7 +9,7 @@ import { TOPIC_SETTINGS, describeTopic, retention, settingText } from '../api/to
 import { chartsOf } from '../components/chart.js';
 import { button, openDialog } from '../components/dialog.js';
 import { warnings } from '../components/findings.js';
-import { badge, commas, figures, heading, loaded, properties, quiet, section, tabs } from '../components/parts.js';
+import { badge, commas, figures, heading, loaded, notice, properties, quiet, section, tabs } from '../components/parts.js';
 import { PAGE_ROWS, actions, numeric, pageNumber, table } from '../components/table.js';
 import { bytes, count, rate, sum, time, words } from '../format.js';
 import { href, link, param, path } from '../router.js';
@@ -137,6 +137,18 @@ function topicFigures(topic, metrics) {
 }
 
 /**
+ * Explains why the topic exceeds its retention.
+ * @param {Api.TopicDescription} topic
+ */
+function holdingQueues({ partitions }) {
+  const names = new Set(partitions.flatMap((partition) => partition.retention?.pins ?? []).map(({ queue }) => queue));
+  const queues = [...names].filter(Boolean).map((queue) => link(['queue', queue]));
+  return when(queues.length, () =>
+    notice(html`The topic keeps expired records, because these queues have unfinished or dead messages: ${commas(queues)}.`, 'warn'),
+  );
+}
+
+/**
  * Explains why clients cannot write to the topic.
  * @param {Api.TopicDescription} topic
  */
@@ -185,6 +197,7 @@ export function topicPage(name, signal) {
       described,
       (topic) => html`
       ${topicFigures(topic, metrics.value ?? NO_METRICS)}
+      ${holdingQueues(topic)}
       ${showTabs({ Records: recordsTab, Consumers: consumersTab, Partitions: partitionsTab, Settings: () => () => when(described.value, settingsView), Charts: () => charts })}`,
     )}`;
 }
