@@ -39,9 +39,19 @@ public record ProducerRecord(
         return new ProducerRecord(topic, partition, millis, key, value, headers);
     }
 
-    /** Returns a copy of this record with its headers replaced. */
+    /**
+     * Returns a copy of this record with its headers replaced. Its message id, delay, priority and time to live stay,
+     * unless the new headers have their own.
+     */
     public ProducerRecord withHeaders(List<Header> others) {
-        return new ProducerRecord(topic, partition, timestampMillis, key, value, others);
+        List<Header> all = new ArrayList<>(others);
+        for (Header own : headers) {
+            if (ReservedHeaders.NAMES.contains(own.key())
+                    && others.stream().noneMatch(other -> other.key().equals(own.key()))) {
+                all.add(own);
+            }
+        }
+        return new ProducerRecord(topic, partition, timestampMillis, key, value, all);
     }
 
     /**

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -46,5 +47,18 @@ final class ProducerRecordTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> record.withPriority(priority))
                 .withMessageContaining("between 0 and 31");
+    }
+
+    @Test
+    void newHeadersKeepTheIdAndTheDelay() {
+        ProducerRecord record = ProducerRecord.of("t", null)
+                .withHeaders(List.of(Header.of("old", "1")))
+                .withMessageId("a")
+                .deliveredAfter(Duration.ofSeconds(1))
+                .withHeaders(List.of(Header.of("new", "2")));
+
+        assertThat(record.headers())
+                .extracting(Header::key)
+                .containsExactly("new", "millrace-message-id", "millrace-delay-millis");
     }
 }

@@ -40,7 +40,7 @@ public final class ReservedHeaders {
      */
     public static final String TTL_MILLIS = "millrace-ttl-millis";
 
-    private static final Set<String> NAMES = Set.of(MESSAGE_ID, DELAY_MILLIS, PRIORITY, TTL_MILLIS);
+    public static final Set<String> NAMES = Set.of(MESSAGE_ID, DELAY_MILLIS, PRIORITY, TTL_MILLIS);
 
     private ReservedHeaders() {}
 
