@@ -150,6 +150,20 @@ class QueueDeletionModelTest {
     }
 
     @Test
+    void aReplicaThatLearnsOfTheQueueLateStillServesItsMessages() {
+        rig.shard.starts().holdFor(topic -> WorkQueues.NONE);
+        limits = new Retention(3_600_000, Retention.UNLIMITED, 0, 0);
+        append(5, new SplittableRandom(1));
+        rig.time.advance(Duration.ofDays(1));
+        append(5, new SplittableRandom(2));
+        assertThat(Objects.requireNonNull(rig.shard.partition(P0)).logStart()).isEqualTo(5);
+
+        rig.shard.starts().holdFor(topic -> new WorkQueues(List.of(QUEUE), true));
+
+        assertThat(Objects.requireNonNull(rig.shard.partition(P0)).logStart()).isZero();
+    }
+
+    @Test
     void aRewindHoldsItsRecordsAndATrimCountsThem() {
         append(10, new SplittableRandom(1));
         apply(new QueueChange.Reset(8));

@@ -75,12 +75,15 @@ public final class LogStarts {
      * A cached log start. It is valid until another record can have expired.
      *
      * @param handle of the partition; one that is created again has another
-     * @param start log start for readers under these limits
+     * @param start log start for readers under these limits and queues
      * @param oldestMillis when the first record from {@code start} on was appended; a later time if a pin keeps it
      */
-    private record Known(int handle, Retention limits, long start, long oldestMillis) {
-        boolean holds(Partition partition, Retention now, long nowMillis) {
-            return handle == partition.handle() && oldestMillis > nowMillis - now.millis() && limits.equals(now);
+    private record Known(int handle, Retention limits, List<UUID> queues, long start, long oldestMillis) {
+        boolean holds(Partition partition, Retention now, List<UUID> queuesNow, long nowMillis) {
+            return handle == partition.handle()
+                    && oldestMillis > nowMillis - now.millis()
+                    && limits.equals(now)
+                    && queues.equals(queuesNow);
         }
     }
 
@@ -171,7 +174,7 @@ public final class LogStarts {
             return partition;
         }
         Known last = known.get(partition.id());
-        return last != null && last.holds(partition, kept, nowMillis() - kept.graceMillis())
+        return last != null && last.holds(partition, kept, queues(partition.id()), nowMillis() - kept.graceMillis())
                 ? partition.beginningAt(last.start())
                 : null;
     }
@@ -222,13 +225,14 @@ public final class LogStarts {
     }
 
     private Partition look(Rows rows, Partition partition, Retention kept, long nowMillis) {
-        Partition readable = Expiry.readable(rows, partition, kept, queues(partition.id()), nowMillis);
+        List<UUID> queues = queues(partition.id());
+        Partition readable = Expiry.readable(rows, partition, kept, queues, nowMillis);
         ExtentRow first = ExtentRows.locate(rows, partition.handle(), readable.logStart());
         if (first != null) {
             long expiredMillis = nowMillis - kept.millis();
             long oldest =
                     first.appendedMillis() > expiredMillis ? first.appendedMillis() : expiredMillis + PINNED_MILLIS;
-            known.put(partition.id(), new Known(partition.handle(), kept, readable.logStart(), oldest));
+            known.put(partition.id(), new Known(partition.handle(), kept, queues, readable.logStart(), oldest));
         }
         return readable;
     }
