@@ -12,7 +12,6 @@ import io.millrace.v1.DescribeQueueResponse;
 import io.millrace.v1.Endpoint;
 import io.millrace.v1.MessageSettlement;
 import io.millrace.v1.MessageState;
-import io.millrace.v1.MessageView;
 import io.millrace.v1.QueueServiceGrpc;
 import io.millrace.v1.SettleResult;
 import io.millrace.v1.WorkRequest;
@@ -69,14 +68,8 @@ final class FakeQueue extends QueueServiceGrpc.QueueServiceImplBase {
     /** Responds like a release that cannot search queues. */
     @Override
     public void browseQueue(BrowseQueueRequest request, StreamObserver<BrowseQueueResponse> to) {
-        if (request.getView() == MessageView.VIEW_ALL) {
-            Fault refusal = Fault.of(ErrorCode.INVALID_REQUEST, "", "Refused.");
-            to.onError(FakeBroker.status(refusal));
-        } else {
-            to.onNext(
-                    BrowseQueueResponse.newBuilder().setView(request.getView()).build());
-            to.onCompleted();
-        }
+        to.onNext(BrowseQueueResponse.newBuilder().setView(request.getView()).build());
+        to.onCompleted();
     }
 
     @Override

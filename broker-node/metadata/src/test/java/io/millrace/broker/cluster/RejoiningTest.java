@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.millrace.broker.cluster.Forming.Answer;
 import io.millrace.broker.cluster.Forming.Decision;
 import io.millrace.broker.config.ConfigLoader;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.replication.peer.PeerTimes;
@@ -31,7 +32,8 @@ final class RejoiningTest {
     }
 
     private static Member seed(@Nullable UUID wanted, @Nullable SecurityLevel security, boolean hasData) {
-        return new Member(peer(1, 999), wanted, List.of(new Address("seed", 7072)), 1, 1, security, null, hasData);
+        return new Member(
+                peer(1, 999), wanted, List.of(new Address("seed", 7072)), 1, Formats.NEWEST, security, null, hasData);
     }
 
     private static Formation formation(UUID cluster) {
@@ -43,8 +45,8 @@ final class RejoiningTest {
     }
 
     private static Map<Address, Answer> answerOf(int broker, UUID cluster) {
-        Member member =
-                new Member(peer(broker, 1), null, List.of(), 1, 1, SecurityLevel.OPEN, formation(cluster), false);
+        Member member = new Member(
+                peer(broker, 1), null, List.of(), 1, Formats.NEWEST, SecurityLevel.OPEN, formation(cluster), false);
         return Map.of(address(broker), new Answer.Told(member));
     }
 
