@@ -52,6 +52,7 @@ import io.millrace.replication.state.ShardCommand.TrimPartition;
 import io.millrace.replication.state.expiry.Expiry;
 import io.millrace.replication.state.expiry.ProducerExpiry;
 import io.millrace.replication.state.row.EpochRow;
+import io.millrace.replication.state.row.OffsetGaps;
 import io.millrace.replication.state.row.ProducerRow;
 import io.millrace.replication.state.sequence.UniqueIds;
 import io.millrace.replication.write.AttachedCommands;
@@ -445,6 +446,14 @@ public final class Shard implements AutoCloseable {
         checkAvailable();
         Partition found = machine.table().get(partition);
         return found == null ? null : PartitionTable.status(starts.readable(found));
+    }
+
+    /** Returns the offsets that a partition has skipped. Reads the index only if it may have a gap. */
+    public OffsetGaps gaps(PartitionId partition) {
+        Partition found = machine.table().get(partition);
+        return found == null || !OffsetGaps.arePossible(found)
+                ? OffsetGaps.NONE
+                : Objects.requireNonNull(viewing(rows -> OffsetGaps.of(rows, found)));
     }
 
     /** Returns all partitions in this shard, in no particular order. */
