@@ -63,8 +63,8 @@ final class RatisSettings {
         // Either setting would acknowledge entries that are not forced.
         RaftServerConfigKeys.Log.setAsyncFlushEnabled(properties, false);
         RaftServerConfigKeys.Log.setUnsafeFlushEnabled(properties, false);
-        // If disabled, Ratis acknowledges a resent entry before it is flushed.
-        properties.setBoolean(RaftServerConfigKeys.Log.APPEND_ENTRIES_COMPOSE_ENABLED_KEY, true);
+        // Ratis' queue of append requests costs a follower two thread switches, and AppendQueue replaces it.
+        properties.setBoolean(RaftServerConfigKeys.Log.APPEND_ENTRIES_COMPOSE_ENABLED_KEY, false);
         // Millrace handles a torn or damaged log itself, before Ratis reads it.
         RaftServerConfigKeys.Log.setCorruptionPolicy(properties, RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);
         // Millrace decides when to purge: whole segments, up to the index that its storage has made durable.

@@ -102,6 +102,21 @@ class PendingAppendTest {
         assertThat(follower.shardLog.find(term, last)).isNotNull();
     }
 
+    /** A former leader has such an entry, which has not passed its queue of append requests. */
+    @Test
+    void anEntryThatIsInTheLogButNotFsyncedIsNotAcknowledged() throws Exception {
+        fsync.complete(null);
+        pendingReply.get();
+        var request = request(leader, pending.getTerm(), pending, 1).toBuilder();
+        request.getEntriesBuilder(0)
+                .getStateMachineLogEntryBuilder()
+                .getStateMachineEntryBuilder()
+                .setStateMachineData(ShardDataApi.TOKEN); // The fsync waits for the payload, which never arrives.
+        var unused = replica.getRaftServer().appendEntriesAsync(request.build());
+
+        assertThatThrownBy(call(RaftCall.APPEND, request.build())::get).hasMessageContaining("still writing");
+    }
+
     @Test
     void nothingIsAcknowledgedToTheFormerLeaderAfterAVote() throws Exception {
         var queued = append(leader, pending.getTerm(), pending, 1);
@@ -129,6 +144,10 @@ class PendingAppendTest {
     }
 
     private CompletableFuture<ByteString> append(int sender, long term, TermIndex previous, int entries) {
+        return call(RaftCall.APPEND, request(sender, term, previous, entries));
+    }
+
+    private AppendEntriesRequestProto request(int sender, long term, TermIndex previous, int entries) {
         var request = AppendEntriesRequestProto.newBuilder()
                 .setServerRequest(from(sender))
                 .setLeaderTerm(term)
@@ -145,7 +164,7 @@ class PendingAppendTest {
                     .getStateMachineEntryBuilder()
                     .setStateMachineData(PAYLOAD);
         }
-        return call(RaftCall.APPEND, request.build());
+        return request.build();
     }
 
     private RaftRpcRequestProto from(int sender) {

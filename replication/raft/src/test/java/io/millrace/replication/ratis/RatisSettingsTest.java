@@ -35,7 +35,7 @@ class RatisSettingsTest {
     void acknowledgesOnlyWhatIsForced() {
         assertThat(Log.asyncFlushEnabled(properties)).isFalse();
         assertThat(Log.unsafeFlushEnabled(properties)).isFalse();
-        assertThat(Log.appendEntriesComposeEnabled(properties)).isTrue();
+        assertThat(Log.appendEntriesComposeEnabled(properties)).isFalse();
         assertThat(Log.useMemory(properties)).isFalse();
         // Safe only without the asynchronous flush, which would not wait for the payload.
         assertThat(Log.StateMachineData.sync(properties)).isFalse();

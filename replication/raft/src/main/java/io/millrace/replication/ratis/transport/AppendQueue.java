@@ -9,7 +9,7 @@ import org.apache.ratis.server.raftlog.RaftLog;
 /**
  * Passes a request with entries to Ratis only after the previous one was answered. Thread safe.
  *
- * <p>Ratis has such a queue itself, but it is not safe. It takes a request for a duplicate if a queued one begins at the
+ * <p>Ratis has such a queue itself, which is turned off because it is not safe. It takes a request for a duplicate if a queued one begins at the
  * same index, and acknowledges its entries without storing them. It also checks the term and the previous entry when a
  * request arrives, and not when its turn comes.
  */
