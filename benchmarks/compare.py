@@ -104,13 +104,15 @@ def install(options: argparse.Namespace) -> None:
 def main() -> None:
     options = parse_options()
     signal.signal(signal.SIGTERM, lambda number, _: sys.exit(128 + number))  # Stops the brokers too.
-    profile = os.environ.setdefault("MILLRACE_JVM_PROFILE", "trial" if options.quick else "service")
+    if options.quick:
+        os.environ["MILLRACE_JAVA_OPTS"] = f"-XX:TieredStopAtLevel=1 {os.environ.get('MILLRACE_JAVA_OPTS', '')}"
     if options.profile:
         os.environ["MILLRACE_JAVA_OPTS"] = f"{PROFILE_JVM_OPTION} {os.environ.get('MILLRACE_JAVA_OPTS', '')}"
     install(options)
     preload = preload_library("slow_fsync", f"DELAY_NANOS={round(options.fsync_delay * 1e6)}L") if options.fsync_delay else ""
     network = delay_network(options.network_delay, 1 + len(options.build)) if options.network_delay else {}
-    print(f"Millrace's JVM options: {profile} {os.environ.get('MILLRACE_JAVA_OPTS', '')}".rstrip())
+    if added := os.environ.get("MILLRACE_JAVA_OPTS", "").strip():
+        print(f"Millrace's additional JVM options: {added}")
     if preload:
         print(f"Each fsync takes {options.fsync_delay:g} ms longer.")
     if network:

@@ -188,6 +188,7 @@ stage() {
     sed -i -e "s/^version:.*/version: $version/" -e "s/^appVersion:.*/appVersion: $version/" "$stage/deploy/chart/Chart.yaml"
     sed -i "s|^  repository: millrace\$|  repository: ${RELEASE_IMAGE:-millrace}|" "$stage/deploy/chart/values.yaml"
     cp "$home/millrace" "$stage"
+    cp "$deploy/millrace.classlist" "$stage/deploy"
     cp "$home"/deploy/target/lib/*.jar "$stage/lib"
     cp "$deploy/conf/millrace.yaml" "$stage/conf"
     "$deploy/maven.sh" "$stage/maven" >/dev/null

@@ -25,7 +25,7 @@ def script(system: str, name: str, **environment: str) -> None:
 
 
 def install_millrace(number: int, folder: Path) -> None:
-    """Installs the jars of a checkout or release beside this checkout's launcher, so that all builds get the same JVM options."""
+    """Installs a checkout or release with its own launcher and startup cache, as a user does."""
     jars = [*folder.glob("deploy/target/lib/*.jar")] or [*folder.glob("lib/*.jar")]
     if not jars:
         raise SystemExit(f"{folder} has no jars in deploy/target/lib or lib. Build it first.")
@@ -34,8 +34,11 @@ def install_millrace(number: int, folder: Path) -> None:
     (target / "lib").mkdir(parents=True)
     for jar in jars:
         shutil.copy(jar, target / "lib")
-    shutil.copy(BENCHMARKS.parent / "millrace", target)
-    (target / "lib/broker.jsa").touch()  # With an empty archive, the launcher creates no startup cache in the background.
+    shutil.copy(folder / "millrace", target)
+    (target / "deploy").mkdir()
+    for class_list in folder.glob("deploy/*.classlist"):
+        shutil.copy(class_list, target / "deploy")
+    subprocess.run([target / "millrace", "prepare"], check=True, stdout=sys.stderr)
 
 
 def preload_library(name: str, definition: str) -> str:

@@ -9,6 +9,8 @@ rm -rf "$MR_BENCH_HOME/lib/millrace" "$MR_BENCH_HOME/dist/millrace"
 mkdir -p "$MR_BENCH_HOME/lib/millrace" "$MR_BENCH_HOME/dist/millrace/lib"
 # The launcher beside a lib/ folder, as in a release archive: what is measured is what a user would run.
 cp "$CHECKOUT/millrace" "$MR_BENCH_HOME/dist/millrace/"
+mkdir "$MR_BENCH_HOME/dist/millrace/deploy"
+cp "$CHECKOUT/deploy/millrace.classlist" "$MR_BENCH_HOME/dist/millrace/deploy/"
 cp "$CHECKOUT"/deploy/target/lib/*.jar "$MR_BENCH_HOME/dist/millrace/lib/"
 # An application has the client's jars alone. Twice as many make it start slower: each class is looked for in one after the other.
 BROKER='^(millrace-(broker|core|gateway|balancer|cluster|raft|mirror|schemas|[a-z]*-listener|cli|log-storage|object-store|tiered-storage|replication)|avro|wire|okio|kotlin|json-schema|itu|reactive-streams|httpclient5|httpcore5|ratis|rocksdbjni|micrometer|prometheus|HdrHistogram|picocli|jackson|snakeyaml|logback|jul-to-slf4j|grpc-services|protobuf-java-util)-'
@@ -16,5 +18,4 @@ AWS="$(sed -n 's|.*<aws-sdk.version>\(.*\)<.*|\1|p' "$CHECKOUT/pom.xml")"
 for jar in "$MR_BENCH_HOME"/dist/millrace/lib/*.jar; do
   [[ "$(basename "$jar")" =~ $BROKER || "$jar" == *-"$AWS".jar ]] || ln "$jar" "$MR_BENCH_HOME/lib/millrace/"
 done
-# What the first start would do: later ones are measured.
 "$MR_BENCH_HOME/dist/millrace/millrace" prepare

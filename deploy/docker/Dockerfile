@@ -32,9 +32,7 @@ USER 7070:7070
 # Port 15672 is the management HTTP API. A secured broker opens it with MILLRACE_AMQP_MANAGEMENT_PORT=15672.
 # Port 8081 is the REST API of the schema registry. Open it with MILLRACE_SCHEMA_REGISTRY_PORT=8081.
 # LANG also applies to commands that you run with `docker exec`.
-# The service profile enables the optimizing compiler, even with few CPUs. The Compose file and the chart inherit it.
 ENV LANG=C.UTF-8 \
-    MILLRACE_JVM_PROFILE=service \
     MILLRACE_DATA_DIRECTORY=/var/lib/millrace \
     MILLRACE_LISTEN_HOST=0.0.0.0 \
     MILLRACE_LISTEN_ADVERTISED_HOST=localhost \

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.testing.FullStage;
-import io.millrace.testing.Prerequisites;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.core.ConditionFactory;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
@@ -43,16 +42,20 @@ class LauncherTest {
         script("runtime/bin/java", """
             case "$*" in
                 *-XshowSettings:system*) echo "    Effective CPU Count: ${CPUS:-2}" >&2 ;;
-                *-XX:ArchiveClassesAtExit*) exec temporary-broker "$@" ;;
-                *) printf '%s\\n' "$@" "profile=${MILLRACE_JVM_PROFILE:-}" "unpacks=${ROCKSDB_SHAREDLIB_DIR:-}" ;;
+                *-Xshare:dump*) exec dump "$@" ;;
+                *) printf '%s\\n' "$@" ;;
             esac
             """);
         script("bin/getconf", "echo \"${MACHINE_CPUS:-64}\"\n");
         // The launcher reads the kernel's files from the test's directory, so the limits of the build do not apply.
         script("bin/cat", "exec /bin/cat \"${@/#\\//kernel/}\"\n");
         Files.createDirectory(home.resolve("lib"));
-        // Says that this Java cannot prepare faster starts.
-        Files.createFile(home.resolve("lib/broker.jsa"));
+        Files.createFile(home.resolve("lib/millrace.jsa"));
+        script("bin/dump", """
+            for option; do
+                case "$option" in -XX:SharedArchiveFile=*) printf '%s\\n' "$@" >"${option#*=}" ;; esac
+            done
+            """);
     }
 
     private void script(String name, String text) throws IOException {
@@ -130,7 +133,6 @@ class LauncherTest {
     void putsOnlyItsOwnJarsOnTheClassPath(String command) throws Exception {
         Path lib = home.toRealPath().resolve("lib");
         List<Path> jars = List.of(Files.createFile(lib.resolve("a.jar")), Files.createFile(lib.resolve("b.jar")));
-        Files.setLastModifiedTime(lib.resolve("broker.jsa"), Files.getLastModifiedTime(jars.get(1)));
 
         assertThat(launch(Map.of("CLASSPATH", "."), command)).containsSequence("-cp", jars.get(0) + ":" + jars.get(1));
     }
@@ -160,44 +162,38 @@ class LauncherTest {
                         + "', which is not a valid heap size. Use a value such as 512m or 4g.");
     }
 
+    /** The launcher lets Java ignore unknown options, so only a real Java shows that they are spelled correctly. */
     @ParameterizedTest
-    @CsvSource({
-        "2, 2, '', true",
-        "4, 2, '', true",
-        "64, 2, '', true",
-        "3, 3, '', false",
-        "64, 64, '', false",
-        "2, 2, service, false",
-        "64, 64, trial, true"
-    })
-    void limitsOnlyTrialsToC1(String machineCpus, String containerCpus, String profile, boolean isLimited)
-            throws Exception {
-        List<String> options = launch(
-                Map.of("MACHINE_CPUS", machineCpus, "CPUS", containerCpus, "MILLRACE_JVM_PROFILE", profile), "broker");
-        assertThat(options).contains("io.millrace.broker.Main");
-        assertThat(options.contains("-XX:TieredStopAtLevel=1")).isEqualTo(isLimited);
-    }
+    @ValueSource(strings = {"2", "64"})
+    void givesEveryBrokerTheOptimizingCompilerWithLimitedInlining(String cpus) throws Exception {
+        List<String> options = launch(Map.of("CPUS", cpus), "broker");
+        List<String> arguments = new ArrayList<>(options.subList(0, options.indexOf("-cp")));
+        arguments.addAll(List.of("-XX:+PrintFlagsFinal", "-version"));
 
-    /** Brokers of earlier releases would also reject the variable, so it must not reach the JVM. */
-    @Test
-    void profilesDifferOnlyInTheCompiler() throws Exception {
-        List<String> trial = new ArrayList<>(launch(Map.of("MILLRACE_JVM_PROFILE", "trial"), "broker"));
-        trial.remove("-XX:TieredStopAtLevel=1");
-        assertThat(launch(Map.of("MILLRACE_JVM_PROFILE", "service"), "broker"))
-                .isEqualTo(trial)
-                .contains("profile=");
+        List<String> flags = shell("'" + System.getProperty("java.home") + "/bin/java' " + String.join(" ", arguments)
+                + " | awk '/Inline|Tier/ { print $2 $3 $4 }'");
+
+        assertThat(flags)
+                .contains(
+                        "TieredStopAtLevel=4",
+                        "FreqInlineSize=50",
+                        "InlineSmallCode=500",
+                        "Tier4InvocationThreshold=1500",
+                        "Tier4MinInvocationThreshold=300",
+                        "Tier4CompileThreshold=5000",
+                        "Tier3InvokeNotifyFreqLog=8");
     }
 
     @Test
     void putsTheUsersCompilerOptionLast() throws Exception {
-        assertThat(launch(Map.of("MILLRACE_JAVA_OPTS", "-XX:TieredStopAtLevel=4"), "broker"))
-                .filteredOn(option -> option.startsWith("-XX:TieredStopAtLevel="))
-                .endsWith("-XX:TieredStopAtLevel=4");
+        assertThat(launch(Map.of("MILLRACE_JAVA_OPTS", "-XX:FreqInlineSize=325"), "broker"))
+                .filteredOn(option -> option.startsWith("-XX:FreqInlineSize="))
+                .endsWith("-XX:FreqInlineSize=325");
     }
 
     @Test
-    void givesATrialTheCodeCacheOfAService() throws Exception {
-        assertThat(launch(Map.of("MILLRACE_JVM_PROFILE", "trial"), "broker"))
+    void keepsTheSizeOfTheCodeCacheWithoutTheOptimizingCompiler() throws Exception {
+        assertThat(launch(Map.of("MILLRACE_JAVA_OPTS", "-XX:TieredStopAtLevel=1"), "broker"))
                 .contains("-XX:ReservedCodeCacheSize=240m");
     }
 
@@ -210,13 +206,6 @@ class LauncherTest {
     @ValueSource(strings = {"broker", "produce"})
     void shortensTheAddressCachesOfJavaAndGrpc(String command) throws Exception {
         assertThat(launch(Map.of(), command)).contains("-Dsun.net.inetaddr.ttl=3", "-Dnetworkaddress.cache.ttl=0");
-    }
-
-    @Test
-    void rejectsAnUnknownProfile() throws Exception {
-        assertThat(launch(Map.of("MILLRACE_JVM_PROFILE", "production"), "broker"))
-                .containsExactly("millrace: MILLRACE_JVM_PROFILE is 'production', which is not a valid profile. Use"
-                        + " service for a long-running broker, or trial for a short run on few CPUs.");
     }
 
     @Test
@@ -250,6 +239,7 @@ class LauncherTest {
         script("mvnw", "mkdir -p deploy/target/lib\n");
         script(source, "");
         assertThat(launch(Map.of(), "topic")).anyMatch(line -> line.contains("building (first use)"));
+        assertThat(home.resolve("deploy/target/lib/millrace.jsa")).isNotEmptyFile();
         assertThat(launch(Map.of(), "topic")).noneMatch(line -> line.contains("building"));
 
         Files.setLastModifiedTime(
@@ -317,6 +307,7 @@ class LauncherTest {
     void lowersAHeapThatExceedsTheLimit(String variable, String value) throws Exception {
         limitMemory(2048);
         script("runtime/bin/java", "printf '%s\\n' \"$@\" ${_JAVA_OPTIONS:-}\n");
+        shell("touch lib/millrace.jsa");
 
         List<String> lines = launch(Map.of(variable, value), "broker");
 
@@ -365,7 +356,7 @@ class LauncherTest {
             read -r line && touch running
             while [ -f running ]; do sleep 0.05; done
             """.formatted(ofJava));
-        shell("touch lib/broker.jsa");
+        shell("touch lib/millrace.jsa");
         Process launcher = start(
                 Map.of("EXIT_ZERO_ON_SIGTERM", variable, "MACHINE_CPUS", "2"),
                 "bash",
@@ -379,222 +370,80 @@ class LauncherTest {
         assertThat(launcher.exitValue()).isEqualTo(expected);
     }
 
-    /** The temporary broker writes half of its archive, and becomes ready when the test creates the file "proceed". */
+    /** The stand-in for Java writes its options into the archive. */
     @Nested
     class StartupCache {
+        private Path archive;
+
         @BeforeEach
         void installWithoutACache() throws Exception {
-            Prerequisites.require(!shell("command -v flock").isEmpty(), "The startup cache needs flock");
-            Files.delete(archive());
-            script("bin/temporary-broker", """
-                for option; do
-                    case "$option" in -XX:ArchiveClassesAtExit=*) archive="${option#*=}" ;; esac
-                done
-                ready="$option"
-                trap 'printf " and the rest" >>"$archive"; exit 143' TERM
-                printf half >"$archive"
-                touch "$ROCKSDB_SHAREDLIB_DIR/librocksdb.so"
-                { echo "$*"; env; } >invocation
-                echo $$ >>started
-                while [ -f started ]; do
-                    # Port 0 refuses the launcher's requests.
-                    [ ! -f proceed ] || { echo '{"host":"127.0.0.1","httpPort":0}' >"$ready.new" && mv "$ready.new" "$ready"; }
-                    sleep 0.05
-                done
-                """);
+            archive = home.toRealPath().resolve("lib/millrace.jsa");
+            Files.delete(archive);
+            Files.createFile(home.resolve("lib/a.jar"));
         }
 
-        @AfterEach
-        void finishCreation() throws Exception {
-            shell("touch proceed && flock lib/.preparing true");
-        }
-
-        private Path archive() {
-            return home.resolve("lib/broker.jsa");
-        }
-
-        private boolean startsWithTheCache() throws Exception {
-            List<String> options = launch(Map.of(), "broker");
-            assertThat(options).contains("io.millrace.broker.Main");
-            return options.contains("-XX:SharedArchiveFile=" + home.toRealPath().resolve("lib/broker.jsa"));
-        }
-
-        private List<String> temporaryBrokers() throws IOException {
-            return Files.readAllLines(home.resolve("started"));
-        }
-
-        private ProcessHandle awaitTemporaryBroker() throws IOException {
-            SOON.until(() -> home.resolve("started").toFile().length() > 0);
-            return ProcessHandle.of(Long.parseLong(temporaryBrokers().get(0))).orElseThrow();
-        }
-
-        private void assertCompleteWithoutLeftovers() throws Exception {
-            assertThat(startsWithTheCache()).isTrue();
-            assertThat(archive()).hasContent("half and the rest");
-            assertThat(home.resolve("lib/native/librocksdb.so")).exists();
-            assertThat(home.resolve("lib").toFile().list()).containsOnly(".preparing", "broker.jsa", "native");
-        }
-
-        @Test
-        void isCreatedOnceWhileBrokersStartWithoutIt() throws Exception {
-            assertThat(startsWithTheCache()).isFalse();
-            awaitTemporaryBroker();
-            assertThat(startsWithTheCache()).isFalse();
-
-            finishCreation();
-
-            assertCompleteWithoutLeftovers();
-            assertThat(temporaryBrokers()).hasSize(1);
-        }
-
-        @Test
-        void keepsNoPipeOfTheCallerOpen() throws Exception {
-            assertThat(shell("./millrace broker 2>&1 3>&1 | cat")).contains("io.millrace.broker.Main");
-            assertThat(awaitTemporaryBroker().isAlive()).isTrue();
-        }
-
-        @Test
-        void usesNoPortOrSettingOfTheUser() throws Exception {
-            launch(Map.of("MILLRACE_AMQP_PORT", "5672"), "broker", "--set", "cluster.seeds=localhost:7072");
-            awaitTemporaryBroker();
-
-            assertThat(home.resolve("invocation"))
-                    .content()
-                    .contains("--port 0 --http-port 0 --kafka-port 0")
-                    .doesNotContain("MILLRACE_", "cluster.seeds");
-        }
-
-        @Test
-        void aBrokerWithoutItUnpacksRocksDbWhereTheNextStartCleansUp() throws Exception {
-            Process broker = start(Map.of(), home.resolve("millrace").toString(), "broker");
-            Path unpacked = home.toRealPath().resolve("lib/.native." + broker.pid());
-            assertThat(output(broker)).contains("unpacks=" + unpacked);
-            assertThat(unpacked).isDirectory();
-
-            launch(Map.of(), "broker");
-
-            assertThat(unpacked).doesNotExist();
-        }
-
-        @Test
-        void isCompleteWhenPrepareReturns() throws Exception {
-            assertThat(shell("touch proceed; ./millrace prepare && cat lib/broker.jsa"))
-                    .endsWith("half and the rest");
-            assertCompleteWithoutLeftovers();
-        }
-
-        @Test
-        void prepareWaitsForACreationInProgress() throws Exception {
-            launch(Map.of(), "broker");
-            Process prepare = start(Map.of(), "bash", "-c", "./millrace prepare && cat lib/broker.jsa");
-            SOON.until(() -> prepare.descendants()
-                    .anyMatch(child -> child.info().commandLine().orElse("").endsWith("flock 8")));
-
-            finishCreation();
-
-            assertThat(output(prepare))
-                    .containsExactly(
-                            "millrace: waiting for another process that creates the startup cache",
-                            "half and the rest");
-            assertThat(temporaryBrokers()).hasSize(1);
-        }
-
-        @Test
-        void isCompletedAfterCtrlC() throws Exception {
-            signalProcessGroup("INT");
-            finishCreation();
-
-            assertCompleteWithoutLeftovers();
+        private boolean startsWithTheCache(String command) throws Exception {
+            return launch(Map.of(), command).contains("-XX:SharedArchiveFile=" + archive);
         }
 
         @ParameterizedTest
-        @ValueSource(strings = {"TERM", "KILL"})
-        void isCreatedAgainAfterAllProcessesWereStopped(String signal) throws Exception {
-            signalProcessGroup(signal);
+        @ValueSource(strings = {"broker", "topic", "produce", "bench", "inspect"})
+        void servesBrokersAndCommands(String command) throws Exception {
+            assertThat(startsWithTheCache(command)).isFalse();
 
-            assertCreatedByTheNextStart();
+            assertThat(launch(Map.of(), "prepare")).containsExactly("millrace: creating the startup cache");
+
+            assertThat(startsWithTheCache(command)).isTrue();
+            assertThat(Files.readAllLines(archive))
+                    .contains("-XX:SharedClassListFile=" + home.toRealPath().resolve("deploy/millrace.classlist"))
+                    .containsSequence("-cp", archive.resolveSibling("a.jar").toString());
+            assertThat(home.resolve("lib").toFile().list()).containsOnly("a.jar", "millrace.jsa");
         }
 
-        /** Starts a broker in a new process group, and signals that group during the creation. */
-        private void signalProcessGroup(String signal) throws Exception {
-            String group = shell("set -m; ./millrace broker >/dev/null 2>&1 & echo $!; wait")
-                    .get(0);
-            awaitTemporaryBroker();
-            assertThat(shell("kill -" + signal + " -- -" + group)).isEmpty();
+        @Test
+        void onlyABrokerSaysHowToCreateIt() throws Exception {
+            assertThat(launch(Map.of(), "broker")).anyMatch(line -> line.contains("run `millrace prepare`"));
+            assertThat(launch(Map.of(), "topic")).noneMatch(line -> line.contains("millrace:"));
+            assertThat(archive).doesNotExist();
+        }
+
+        @Test
+        void isCreatedOnce() throws Exception {
+            launch(Map.of(), "prepare");
+
+            assertThat(launch(Map.of(), "prepare")).isEmpty();
+        }
+
+        @ParameterizedTest
+        @ValueSource(strings = {"lib/a.jar", "runtime/bin/java"})
+        void isNotUsedAfterAnUpdate(String file) throws Exception {
+            launch(Map.of(), "prepare");
+
+            Files.setLastModifiedTime(
+                    home.resolve(file), FileTime.from(Instant.now().plusSeconds(60)));
+
+            assertThat(startsWithTheCache("broker")).isFalse();
         }
 
         @Test
         void aPartialArchiveIsDiscarded() throws Exception {
-            launch(Map.of(), "broker");
-            awaitTemporaryBroker().destroyForcibly();
+            Files.writeString(home.resolve("bin/dump"), "echo no space; exit 1\n", StandardOpenOption.APPEND);
 
-            assertCreatedByTheNextStart();
+            assertThat(String.join("\n", shell("./millrace prepare; echo $?")))
+                    .contains("no space", "failed to create the startup cache")
+                    .endsWith("\n1");
+            assertThat(home.resolve("lib").toFile().list()).containsOnly("a.jar");
         }
 
         @Test
-        void aKilledPrepareLeavesNoBrokerAndNoFiles() throws Exception {
-            Process prepare = start(Map.of(), home.resolve("millrace").toString(), "prepare");
-            ProcessHandle broker = awaitTemporaryBroker();
-            SOON.until(() -> prepare.children().count() > 1);
+        void includesTheLibraryOfRocksDbInAClone() throws Exception {
+            script("bin/uname", "echo Linux x86_64\n");
+            script("runtime/bin/jar", "touch \"$4\"\n");
 
-            prepare.destroyForcibly();
+            launch(Map.of(), "prepare");
 
-            // A process that has ended has no command, even if nobody has reaped it.
-            SOON.until(() -> broker.info().command().isEmpty());
-            SOON.untilAsserted(
-                    () -> assertThat(home.resolve("lib").toFile().list()).containsOnly(".preparing"));
-        }
-
-        @Test
-        void aJarThatChangesMeanwhileInvalidatesIt() throws Exception {
-            launch(Map.of(), "broker");
-            awaitTemporaryBroker();
-            SOON.until(() -> !shell("touch lib/rebuilt.jar; find lib/rebuilt.jar -newer started")
-                    .isEmpty());
-
-            finishCreation();
-
-            assertThat(startsWithTheCache()).isFalse();
-        }
-
-        @Test
-        void aRebuildStopsItsCreation() throws Exception {
-            launch(Map.of(), "broker");
-            ProcessHandle broker = awaitTemporaryBroker();
-
-            shell("rm -rf lib; mkdir lib");
-
-            SOON.until(() -> !broker.isAlive());
-            assertCreatedByTheNextStart();
-        }
-
-        private void assertCreatedByTheNextStart() throws Exception {
-            finishCreation();
-            assertThat(startsWithTheCache()).isFalse();
-            finishCreation();
-            assertCompleteWithoutLeftovers();
-        }
-
-        @Test
-        void isNotRetriedIfJavaCannotCreateIt() throws Exception {
-            script("bin/temporary-broker", "echo $$ >>started; exit 1\n");
-            assertThat(launch(Map.of(), "prepare"))
-                    .anyMatch(line -> line.contains("failed to create the startup cache"));
-
-            assertThat(startsWithTheCache()).isFalse();
-            finishCreation();
-            assertThat(temporaryBrokers()).hasSize(1);
-        }
-
-        /** A directory in place of the lock file also stops root, which can write to a read-only directory. */
-        @Test
-        void isSkippedIfItsLockCannotBeWritten() throws Exception {
-            Files.createDirectory(home.resolve("lib/.preparing"));
-
-            assertThat(launch(Map.of(), "broker"))
-                    .contains("io.millrace.broker.Main")
-                    .noneMatch(line -> line.contains("millrace:"));
-            assertThat(home.resolve("lib").toFile().list()).containsOnly(".preparing");
+            assertThat(home.resolve("lib/native/librocksdbjni-linux64.so")).exists();
+            assertThat(launch(Map.of(), "broker")).contains("-Djava.library.path=" + archive.resolveSibling("native"));
         }
     }
 }

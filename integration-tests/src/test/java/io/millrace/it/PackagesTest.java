@@ -60,15 +60,6 @@ class PackagesTest {
         assertThat(variables).contains("MILLRACE_CLUSTER_SEEDS", "MILLRACE_HEAP");
     }
 
-    /** The Compose file and the chart leave it to the image, since an image of an earlier release would reject it. */
-    @Test
-    void theImageSetsTheServiceProfile() throws IOException {
-        Pattern profile = Pattern.compile("^ +MILLRACE_JVM_PROFILE=(\\w+)");
-        assertThat(found(profile, 1, "docker/Dockerfile")).containsExactly("service");
-        assertThat(found(VARIABLE, 0, "docker/compose.yaml", CONTAINER, "chart/files/start.sh"))
-                .doesNotContain("MILLRACE_JVM_PROFILE");
-    }
-
     @Test
     void settingsOfTheChartExist() throws IOException {
         Set<String> settings = found(SETTING, 1, CONTAINER, "chart/files/start.sh");

@@ -53,11 +53,12 @@ final class BrokerProcess {
             builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
             builder.environment().put("MILLRACE_HEAP", heap);
             builder.environment().putAll(environment);
-            // A test sees the same broker on every machine. Measurements and other large runs use all cores.
+            // A test sees the same broker on every machine, and ends before the optimizing compiler would pay.
+            // Measurements and other large runs use all cores, and that compiler.
             builder.environment()
                     .merge(
                             "MILLRACE_JAVA_OPTS",
-                            TestSize.of("-XX:ActiveProcessorCount=2", ""),
+                            TestSize.of("-XX:ActiveProcessorCount=2 -XX:TieredStopAtLevel=1", ""),
                             (own, cores) -> cores + " " + own);
             process = builder.start();
         } catch (IOException e) {

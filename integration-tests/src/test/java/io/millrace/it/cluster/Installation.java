@@ -20,6 +20,8 @@ public final class Installation {
     private static final List<String> TESTS =
             List.of("integration-tests", "test-support", "test-kit", "test-classes", "-tests.jar");
 
+    private static final String CLASS_LIST = "deploy/millrace.classlist";
+
     private static final class Holder {
         private static final Path LAUNCHER = install(shipped());
     }
@@ -44,7 +46,7 @@ public final class Installation {
     private static Path install(List<Path> classPath) {
         Path launcher = Checkout.root().resolve("millrace");
         String version = System.getProperty("java.home")
-                + Stream.concat(Stream.of(launcher), classPath.stream())
+                + Stream.concat(Stream.of(launcher, Checkout.root().resolve(CLASS_LIST)), classPath.stream())
                         .map(Installation::version)
                         .toList();
         return Checkout.cached("installation", version, home -> write(home, launcher, classPath))
@@ -53,6 +55,8 @@ public final class Installation {
 
     private static void write(Path home, Path launcher, List<Path> classPath) throws IOException {
         Files.copy(launcher, home.resolve("millrace"), StandardCopyOption.REPLACE_EXISTING);
+        Files.createDirectories(home.resolve(CLASS_LIST).getParent());
+        Files.copy(Checkout.root().resolve(CLASS_LIST), home.resolve(CLASS_LIST), StandardCopyOption.REPLACE_EXISTING);
         Path lib = Files.createDirectories(home.resolve("lib"));
         int number = 100; // in the order of the class path
         for (Path entry : classPath) {

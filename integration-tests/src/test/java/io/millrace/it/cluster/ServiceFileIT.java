@@ -39,10 +39,6 @@ class ServiceFileIT {
                 .redirectOutput(root.resolve("log").toFile());
         builder.environment()
                 .putAll(Map.of("MILLRACE_LISTEN_PORT", "0", "MILLRACE_HTTP_PORT", "0", "MILLRACE_HEAP", "256m"));
-        builder.environment().remove("MILLRACE_JVM_PROFILE");
-        lines("Environment=")
-                .map(pair -> pair.split("=", 2))
-                .forEach(pair -> builder.environment().put(pair[0], pair[1]));
         Process broker = builder.start();
         try {
             await().atMost(Duration.ofMinutes(3))

@@ -75,7 +75,7 @@ final class DockerIT {
         client.assertSecured("localhost:7070");
         shell.await("docker inspect -f '{{.State.Health.Status}}' $NAME | grep -x healthy");
         assertThat(log()).contains("optimizing (C2)", "kafka 0.0.0.0:9092", "amqp 0.0.0.0:5672");
-        shell.run("docker exec $NAME test -s /opt/millrace/lib/broker.jsa");
+        shell.run("docker exec $NAME test -s /opt/millrace/lib/millrace.jsa");
         assertAll(this::needsOnlyThePortsThatAreSet, () -> assertEnds("docker stop --time 90 $NAME", "143"));
     }
 

@@ -28,7 +28,7 @@ final class KubernetesIT {
 
     /** These values shorten a rollout. */
     private static final String FAST = """
-            extraEnv: [{name: MILLRACE_JVM_PROFILE, value: trial}]
+            extraEnv: [{name: MILLRACE_JAVA_OPTS, value: "-XX:TieredStopAtLevel=1"}]
             probes: {startup: {periodSeconds: 1}, readiness: {periodSeconds: 2}}
             """;
 

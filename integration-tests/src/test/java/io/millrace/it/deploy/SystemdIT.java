@@ -143,7 +143,7 @@ final class SystemdIT {
         shell.run("for id in 1 2 3; do ip address add 10.0.0.$id/32 dev lo; done");
         run("""
             cd /etc/millrace
-            printf 'MILLRACE_HEAP=384m\\nMILLRACE_JVM_PROFILE=trial\\n' >>environment
+            printf 'MILLRACE_HEAP=384m\\nMILLRACE_JAVA_OPTS=-XX:TieredStopAtLevel=1\\n' >>environment
             millrace cert create --brokers 1=one.test,2=two.test,3=three.test --out /root/certs
             for id in 1 2 3; do
                 name=millrace${id#1}

@@ -15,7 +15,6 @@ import io.millrace.testing.Prerequisites;
 import io.millrace.testing.TestSize;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -41,7 +40,7 @@ class ClusterFaultsIT {
         Schedule schedule = new Schedule(seed);
         // The nightly uses the collector of large machines for half of the seeds.
         String collector = TestSize.isLarge() && seed % 2 == 0 ? "-XX:+UseG1GC" : "";
-        try (Testbed testbed = new Testbed(directory, collector, ClusterFaultsIT::jvmProfile)) {
+        try (Testbed testbed = new Testbed(directory, collector)) {
             Prerequisites.require(
                     testbed.cluster().network().hasFaults(), "Network namespaces need root and the ip command");
             testbed.journal().note("SEED " + seed + " in " + directory);
@@ -67,7 +66,7 @@ class ClusterFaultsIT {
             @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws Exception {
         long seed = CommitSeeds.of(ClusterFaultsIT.class, 1);
         SplittableRandom random = new SplittableRandom(seed);
-        try (Testbed testbed = new Testbed(directory, "", broker -> List.of())) {
+        try (Testbed testbed = new Testbed(directory, "")) {
             Prerequisites.require(
                     testbed.cluster().network().hasFaults(), "Network namespaces need root and the ip command");
             testbed.journal().note("SEED " + seed + " in " + directory);
@@ -82,15 +81,6 @@ class ClusterFaultsIT {
                 testbed.journal().note("PASSED CleanLogs: " + new CleanLogs().verify(round));
             }
         }
-    }
-
-    /**
-     * The nightly uses the compiler of the package and the image. That compiler occupies a CPU for minutes after each
-     * restart, so the number of CPUs limits how many brokers use it.
-     */
-    private static List<String> jvmProfile(int broker) {
-        String profile = broker <= Runtime.getRuntime().availableProcessors() / 2 ? "service" : "trial";
-        return TestSize.of(List.of(), List.of("MILLRACE_JVM_PROFILE=" + profile));
     }
 
     private static void runRound(Testbed testbed, Schedule schedule, int number, Duration duration) throws Exception {

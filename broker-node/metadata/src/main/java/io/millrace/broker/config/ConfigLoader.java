@@ -39,7 +39,7 @@ public final class ConfigLoader {
             "MILLRACE_JAVA_HOME",
             "MILLRACE_JAVA_OPTS",
             "MILLRACE_HEAP",
-            "MILLRACE_JVM_PROFILE",
+            "MILLRACE_JVM_PROFILE", // It has no effect, but the manual of release 0.5 told users to set it.
             "MILLRACE_NO_BUILD",
             "MILLRACE_BOOTSTRAP",
             "MILLRACE_CA",

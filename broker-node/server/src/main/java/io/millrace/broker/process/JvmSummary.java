@@ -40,7 +40,7 @@ public final class JvmSummary {
             return "none (interpreter only)";
         }
         return switch (level) {
-            case "1", "2", "3" -> "C1 only (for a long-running broker, set MILLRACE_JVM_PROFILE=service)";
+            case "1", "2", "3" -> "C1 only";
             case "4" -> "optimizing (C2)";
             default -> UNKNOWN;
         };

@@ -13,11 +13,9 @@ class JvmSummaryTest {
     }
 
     @Test
-    void namesTheCompilerAndHowToLeaveC1() {
+    void namesTheCompiler() {
         assertThat(JvmSummary.compiler(flags(Map.of("TieredStopAtLevel", "4")))).isEqualTo("optimizing (C2)");
-        assertThat(JvmSummary.compiler(flags(Map.of("TieredStopAtLevel", "1"))))
-                .startsWith("C1 only")
-                .contains("MILLRACE_JVM_PROFILE=service");
+        assertThat(JvmSummary.compiler(flags(Map.of("TieredStopAtLevel", "1")))).isEqualTo("C1 only");
         assertThat(JvmSummary.compiler(flags(Map.of("TieredStopAtLevel", "4", "UseCompiler", "false"))))
                 .isEqualTo("none (interpreter only)");
     }

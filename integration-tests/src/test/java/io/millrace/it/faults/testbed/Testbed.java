@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
-import java.util.function.IntFunction;
 import java.util.stream.Stream;
 
 /**
@@ -53,11 +52,8 @@ public final class Testbed implements AutoCloseable {
     private final LoggedErrors errors = new LoggedErrors();
     private final Effects effects = new Effects();
 
-    /**
-     * @param javaOptions of all brokers
-     * @param environment returns the variables of a broker, each as NAME=value
-     */
-    public Testbed(Path directory, String javaOptions, IntFunction<List<String>> environment) throws IOException {
+    /** @param javaOptions of all brokers */
+    public Testbed(Path directory, String javaOptions) throws IOException {
         this.directory = directory;
         journal = new Journal(directory.resolve("journal.log"));
         store = Files.createDirectory(directory.resolve("store"));
@@ -66,10 +62,7 @@ public final class Testbed implements AutoCloseable {
         for (int broker = 1; broker <= CAPACITY; broker++) {
             builder.runUnder(
                     broker,
-                    Stream.of(
-                                    List.of("env", "MILLRACE_CLUSTER_RACK=" + rack(broker)),
-                                    environment.apply(broker),
-                                    storeMount.environment())
+                    Stream.of(List.of("env", "MILLRACE_CLUSTER_RACK=" + rack(broker)), storeMount.environment())
                             .flatMap(List::stream)
                             .toList());
         }
