@@ -11,8 +11,8 @@ import java.util.function.BooleanSupplier;
  * @param queueBytes maximum size of requests that wait for a proposal; beyond it, requests are refused as OVERLOADED
  * @param queueRequests maximum number of requests that wait for a proposal; beyond it, requests are refused as
  *     OVERLOADED
- * @param paceNanos minimum distance between small entries under load, during which they grow
- * @param paceBytes a smaller entry is small: it waits while another is in flight, unless it is large enough to overlap with it on idle CPUs. A larger one never waits
+ * @param paceNanos the longest time for which a small entry waits to grow under load
+ * @param paceBytes a smaller entry is small: it waits while another is in flight, unless it is a large part of a burst. A larger one never waits
  * @param watchers maximum number of watches on all partitions together
  * @param areCpusBusy whether {@code paceNanos} applies at the moment; must not block
  */
@@ -27,7 +27,7 @@ public record ShardConfig(
         int watchers,
         BooleanSupplier areCpusBusy) {
     public static final ShardConfig DEFAULT =
-            new ShardConfig(4 << 20, 1000, 2, 256L << 20, 50_000, 4_000_000, 3 << 20, 100_000, () -> true);
+            new ShardConfig(4 << 20, 1000, 2, 256L << 20, 50_000, 32_000_000, 3 << 20, 100_000, () -> true);
 
     public ShardConfig {
         if (entryBytes < 1

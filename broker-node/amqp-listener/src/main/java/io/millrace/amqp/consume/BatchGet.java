@@ -207,6 +207,6 @@ public final class BatchGet implements QueueWorker.Client {
     private void finish(Kind kind) {
         isOver = true;
         worker.cancel();
-        worker.settle(kind, List.copyOf(taken), Credit.NONE, count -> {});
+        worker.settle(kind, List.copyOf(taken), true, Credit.NONE, count -> {});
     }
 }

@@ -158,33 +158,38 @@ public final class HeldMessages {
 
     /** Passes on the acks that have arrived. */
     public void flush() {
+        flush(false);
+    }
+
+    private void flush(boolean isAwaited) {
         if (!acked.isEmpty()) {
-            byWorker(acked, (worker, some) -> finish(worker, Kind.ACK, some));
+            byWorker(acked, (worker, some) -> finish(worker, Kind.ACK, some, isAwaited));
             acked.clear();
         }
     }
 
     /** Completes when all that the client has published and settled on the channel is stored. */
     public CompletableFuture<Void> settled() {
-        flush();
+        flush(true);
         return CompletableFuture.allOf(outstanding.none(), outstandingAcks.none());
     }
 
     private void reject(Collection<LeasedMessage> messages) {
         flush(); // in the order of the client's methods
-        byWorker(messages, (worker, some) -> finish(worker, worker.rejectKind(), some));
+        byWorker(messages, (worker, some) -> finish(worker, worker.rejectKind(), some, true));
     }
 
-    private void finish(QueueWorker worker, Kind kind, List<LeasedMessage> messages) {
+    private void finish(QueueWorker worker, Kind kind, List<LeasedMessage> messages, boolean isAwaited) {
         Account account = sessions.get(worker);
         Outstanding unstored = kind == Kind.ACK ? outstandingAcks : outstanding;
         unstored.add(messages.size());
-        worker.settle(kind, messages, account == null ? Credit.NONE : account.acked(messages.size()), count -> {
-            if (account != null) {
-                account.acksStored(count);
-            }
-            unstored.done(count);
-        });
+        worker.settle(
+                kind, messages, isAwaited, account == null ? Credit.NONE : account.acked(messages.size()), count -> {
+                    if (account != null) {
+                        account.acksStored(count);
+                    }
+                    unstored.done(count);
+                });
     }
 
     private void requeue(Collection<LeasedMessage> messages) {
@@ -199,7 +204,7 @@ public final class HeldMessages {
                 account.returned(some.size());
             }
             outstanding.add(some.size());
-            worker.settle(kind.apply(worker.queue()), some, Credit.NONE, count -> {
+            worker.settle(kind.apply(worker.queue()), some, true, Credit.NONE, count -> {
                 if (account != null) {
                     account.returnsStored(count);
                 }

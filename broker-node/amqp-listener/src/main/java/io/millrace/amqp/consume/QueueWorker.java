@@ -171,12 +171,12 @@ public final class QueueWorker implements ChannelCredit.Source {
     }
 
     /** Settles messages as {@link SettlementSender#send} does. */
-    void settle(Kind kind, List<LeasedMessage> messages, Credit credit, IntConsumer done) {
+    void settle(Kind kind, List<LeasedMessage> messages, boolean isAwaited, Credit credit, IntConsumer done) {
         messages.forEach(leases::remove);
         IntConsumer stored = kind == Kind.REJECT || kind == Kind.RETRY
                 ? rejecting(messages.size()).andThen(done)
                 : done;
-        settlements.send(kind, messages, credit, count -> {
+        settlements.send(kind, messages, isAwaited, credit, count -> {
             stored.accept(count);
             leaveIfDone();
         });
@@ -194,7 +194,7 @@ public final class QueueWorker implements ChannelCredit.Source {
     /** Returns messages that are not sent to the client. This never counts as a failed delivery. */
     void release(List<DeliveredMessage> unsent) {
         unsent.forEach(one -> one.memory().close());
-        settle(Kind.RELEASE, unsent.stream().map(DeliveredMessage::held).toList(), Credit.NONE, count -> {});
+        settle(Kind.RELEASE, unsent.stream().map(DeliveredMessage::held).toList(), true, Credit.NONE, count -> {});
     }
 
     private List<DeliveredMessage> arrived(List<Delivery> deliveries) {

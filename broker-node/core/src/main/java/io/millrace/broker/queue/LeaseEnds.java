@@ -72,6 +72,7 @@ record LeaseEnds(
         write(
                 settlements,
                 worker,
+                worker.options().isListener() ? Settlements.patienceNanos(wanted) : 0,
                 outcomes -> {
                     for (int i = 0; i < outcomes.size(); i++) {
                         int at = places.get(i);
@@ -114,13 +115,17 @@ record LeaseEnds(
     /** Writes settlements whose result no caller waits for. */
     void write(List<Settlement> settlements) {
         for (List<Settlement> some : Lists.partition(settlements, MAX_WITH_REASON)) {
-            write(some, null, outcomes -> {}, fault -> {});
+            write(some, null, 0, outcomes -> {}, fault -> {});
         }
     }
 
     /** @param by the worker that holds the lease after an extension */
     private void write(
-            List<Settlement> settlements, @Nullable Worker by, Consumer<List<Outcome>> then, Consumer<Fault> failed) {
+            List<Settlement> settlements,
+            @Nullable Worker by,
+            long patienceNanos,
+            Consumer<List<Outcome>> then,
+            Consumer<Fault> failed) {
         List<Lease> touched = new ArrayList<>();
         for (Settlement one : settlements) {
             known.leases().addTo(touched, one.from(), one.to());
@@ -129,6 +134,7 @@ record LeaseEnds(
         writer.settle(new WriteDraft.Request(
                 settlements,
                 by == null || by.options().isListener(),
+                patienceNanos,
                 outcomes -> {
                     for (int i = 0; i < settlements.size(); i++) {
                         apply(settlements.get(i), outcomes.get(i), by);

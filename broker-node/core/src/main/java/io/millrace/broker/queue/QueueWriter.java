@@ -264,6 +264,11 @@ final class QueueWriter {
         }
 
         @Override
+        public long patienceNanos() {
+            return requests.stream().mapToLong(Request::patienceNanos).min().orElse(0);
+        }
+
+        @Override
         public void applied(QueueResult result) {
             QueueResult.Settled settled = (QueueResult.Settled) result;
             shardTime.heard(settled.timeMicros());

@@ -13,6 +13,7 @@ import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.QueueResult.Outcome;
 import io.millrace.replication.state.queue.QueueResult.Verdict;
 import io.millrace.replication.state.queue.RecordFacts;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +43,15 @@ final class Settlements {
                 wanted.delayMillis() >= 0 ? wanted.delayMillis() : usualDelay,
                 isRepaired && wanted.reason().isEmpty() ? "No reason given." : reasonOf(wanted),
                 lease == null ? RecordFacts.NONE : lease.job().facts());
+    }
+
+    /** Returns how long a listener's settlements may wait to share an entry with another write. Only acks can wait. */
+    static long patienceNanos(List<Settling> wanted) {
+        long millis = Settling.ACK_PATIENCE_MILLIS;
+        for (Settling one : wanted) {
+            millis = Math.min(millis, one.kind() == Kind.ACK ? one.delayMillis() : 0);
+        }
+        return TimeUnit.MILLISECONDS.toNanos(Math.max(0, millis));
     }
 
     /** Quotes a reason that would mark the record as {@link QueueRecord#isUnreadable unreadable}. */

@@ -41,10 +41,15 @@ final class WriteDraft {
      * Settlements that are answered together.
      *
      * @param isRepeated a refused write is repeated; otherwise the worker gets the fault, and decides
+     * @param patienceNanos how long the settlements may wait to share an entry with another write
      * @param then called with the outcomes, in the order of the settlements
      */
     record Request(
-            List<Settlement> settlements, boolean isRepeated, Consumer<List<Outcome>> then, Consumer<Fault> failed) {
+            List<Settlement> settlements,
+            boolean isRepeated,
+            long patienceNanos,
+            Consumer<List<Outcome>> then,
+            Consumer<Fault> failed) {
         /** Whether a record may become ready again. */
         boolean isReturn() {
             for (Settlement one : settlements) {

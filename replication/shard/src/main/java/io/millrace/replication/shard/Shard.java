@@ -381,8 +381,23 @@ public final class Shard implements AutoCloseable {
 
     /** Executes commands in their order, without splitting them, in one entry if they fit. */
     public List<CompletableFuture<CommandResult>> executeTogether(List<ShardCommand<?>> commands, long deadlineNanos) {
+        return together(commands, command -> propose(command, deadlineNanos));
+    }
+
+    /**
+     * Executes changes of queues as {@link #executeTogether} does.
+     *
+     * @param patienceNanos how long they may wait to share an entry with another request
+     */
+    public List<CompletableFuture<CommandResult>> changeQueues(
+            List<ShardCommand.OnQueue> changes, long patienceNanos, long deadlineNanos) {
+        return together(changes, change -> propose(change, ByteBuffer.allocate(0), patienceNanos, deadlineNanos));
+    }
+
+    private <C> List<CompletableFuture<CommandResult>> together(
+            List<C> commands, Function<C, CompletableFuture<CommandResult>> propose) {
         List<CompletableFuture<CommandResult>> results = new ArrayList<>(commands.size());
-        Runnable proposals = () -> commands.forEach(command -> results.add(propose(command, deadlineNanos)));
+        Runnable proposals = () -> commands.forEach(command -> results.add(propose.apply(command)));
         ShardWriter started = writer;
         if (started == null) {
             proposals.run();
@@ -424,8 +439,13 @@ public final class Shard implements AutoCloseable {
 
     /** @param payload batches of the command, which must not change until the future completes */
     CompletableFuture<CommandResult> propose(ShardCommand<?> command, ByteBuffer payload, long deadlineNanos) {
+        return propose(command, payload, 0, deadlineNanos);
+    }
+
+    private CompletableFuture<CommandResult> propose(
+            ShardCommand<?> command, ByteBuffer payload, long patienceNanos, long deadlineNanos) {
         CompletableFuture<CommandResult> future = new CompletableFuture<>();
-        submit(new Command(command, payload, resource(), deadlineNanos, nanoTime.getAsLong(), future));
+        submit(new Command(command, payload, resource(), deadlineNanos, nanoTime.getAsLong(), patienceNanos, future));
         return future;
     }
 

@@ -131,6 +131,7 @@ public final class ShardSnapshots {
                 resource(),
                 dueNanos + Executed.TIMEOUT.toNanos(),
                 dueNanos,
+                0,
                 new CompletableFuture<>());
     }
 

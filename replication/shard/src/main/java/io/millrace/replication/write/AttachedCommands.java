@@ -85,6 +85,7 @@ public final class AttachedCommands {
                 append.resource(),
                 append.deadlineNanos(),
                 append.queuedNanos(),
+                0,
                 found.result);
     }
 }

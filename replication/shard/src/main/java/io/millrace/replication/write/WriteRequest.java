@@ -152,6 +152,7 @@ public sealed interface WriteRequest {
      * A command.
      *
      * @param payload batches of the command, from position to limit; empty: none
+     * @param patienceNanos how long the command may wait to share an entry with another request
      */
     record Command(
             ShardCommand<?> command,
@@ -159,6 +160,7 @@ public sealed interface WriteRequest {
             String resource,
             long deadlineNanos,
             long queuedNanos,
+            long patienceNanos,
             CompletableFuture<CommandResult> future)
             implements WriteRequest {
         @Override

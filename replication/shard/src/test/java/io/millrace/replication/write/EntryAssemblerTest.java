@@ -87,7 +87,7 @@ class EntryAssemblerTest {
     }
 
     private void command(ShardCommand<?> command) {
-        queued(new Command(command, ByteBuffer.allocate(0), "shard/1", 1, 0, new CompletableFuture<>()));
+        queued(new Command(command, ByteBuffer.allocate(0), "shard/1", 1, 0, 0, new CompletableFuture<>()));
     }
 
     private Joint appendAndCommit(long position) {

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class ProposalPaceTest {
     private boolean areCpusBusy = true;
-    private final ProposalPace pace = new ProposalPace(4, () -> areCpusBusy);
+    private final ProposalPace pace = new ProposalPace(32, () -> areCpusBusy);
 
     @Test
     void spareCpuTimeEndsTheDistanceButNotTheWaitForABurst() {
@@ -30,10 +30,10 @@ class ProposalPaceTest {
 
     @Test
     void underLoadEntriesKeepADistance() {
+        settleMany(10, 100, 0);
         pace.proposed(1_000);
-        pace.settled(1_002, 2, 100, 0);
-        assertThat(pace.leftNanos(1_002)).isEqualTo(2);
-        assertThat(pace.leftNanos(1_004)).isZero();
+        assertThat(pace.leftNanos(1_002)).as("twice the duration of an entry").isEqualTo(4);
+        assertThat(pace.leftNanos(1_006)).isZero();
     }
 
     @Test
@@ -53,15 +53,15 @@ class ProposalPaceTest {
         for (int i = 0; i < 100; i++) {
             pace.settled(1_000, 1, 100, 0);
         }
-        assertThat(pace.leftNanos(1_000)).isBetween(4L, 17L);
+        assertThat(pace.leftNanos(1_000)).isBetween(2L, 17L);
     }
 
     @Test
     void afterABurstAnIdleShardWaitsForTheNextOne() {
-        settleMany(10, 200_000, 500);
+        settleMany(10, 80_000, 500);
         pace.calm();
 
-        assertThat(pace.expectedBytes()).isEqualTo(175_500);
+        assertThat(pace.expectedBytes()).isEqualTo(70_500);
         assertThat(pace.leftNanos(1_000)).as("the duration of an entry").isEqualTo(3);
         assertThat(pace.leftNanos(1_003)).as("if it does not arrive").isZero();
     }
@@ -100,7 +100,23 @@ class ProposalPaceTest {
     }
 
     @Test
-    void entriesOverlapOnlyWithSpareCpuTime() {
+    void aLargeBurstIsProposedInPartsThatOverlap() {
+        settleMany(10, 200_000, 300_000);
+
+        assertThat(pace.expectedBytes()).isEqualTo(175_000);
+        assertThat(pace.overlappingBytes()).isEqualTo(175_000);
+    }
+
+    @Test
+    void aPartOfABurstHasAMinimumSize() {
+        settleMany(10, 200_000, 0);
+
+        assertThat(pace.expectedBytes()).isEqualTo(128 << 10);
+        assertThat(pace.overlappingBytes()).isEqualTo(128 << 10);
+    }
+
+    @Test
+    void withoutABurstEntriesOverlapOnlyWithSpareCpuTime() {
         assertThat(pace.overlappingBytes()).isEqualTo(Long.MAX_VALUE);
         areCpusBusy = false;
         assertThat(pace.overlappingBytes()).isEqualTo(512 << 10);

@@ -28,6 +28,7 @@ import io.millrace.replication.state.EntryResult;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.codec.HeaderCodec;
+import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.testing.Seeds;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -45,6 +46,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ShardWriterTest {
+    private static final ShardCommand.OnQueue SETTLE =
+            new ShardCommand.OnQueue(P0, new UUID(7, 7), new QueueChange.Settle(List.of(), 0));
+
     @TempDir
     Path directory;
 
@@ -123,7 +127,7 @@ class ShardWriterTest {
             CompletableFuture<Appended> first = rig.append(P0, TestBatches.plain("a"));
             awaitWaiting(log[0], 1);
             CompletableFuture<Appended> second =
-                    rig.append(P0, TestBatches.plain("b".repeat(ProposalPace.OVERLAPPING_BYTES)));
+                    rig.append(P0, TestBatches.plain("b".repeat(ProposalPace.IDLE_PART_BYTES)));
             awaitWaiting(log[0], 2);
 
             log[0].open();
@@ -149,6 +153,37 @@ class ShardWriterTest {
             assertThat(log[0].proposals())
                     .as("with the entry of the first partitions")
                     .hasSize(2);
+        }
+    }
+
+    @Test
+    void aPatientChangeSharesTheEntryOfTheNextWrite() {
+        HeldLog[] log = new HeldLog[1];
+        try (ShardRig rig = held(config(4 << 20, 2, 1 << 20, 100), log, new LocalReplicatedLog<?>[1])) {
+            log[0].open();
+            var change =
+                    rig.shard.changeQueues(List.of(SETTLE), Duration.ofHours(1).toNanos(), rig.soon());
+            await().until(() -> rig.shard.stats().queuedRequests() == 1);
+
+            get(rig.append(P0, TestBatches.plain("a")));
+
+            get(change.get(0));
+            assertThat(log[0].proposals())
+                    .as("with the entry of the partitions")
+                    .hasSize(2);
+        }
+    }
+
+    @Test
+    void aPatientChangeIsWrittenAloneIfNoOtherWriteArrives() {
+        HeldLog[] log = new HeldLog[1];
+        try (ShardRig rig = held(config(4 << 20, 2, 1 << 20, 100), log, new LocalReplicatedLog<?>[1])) {
+            log[0].open();
+
+            var change =
+                    rig.shard.changeQueues(List.of(SETTLE), Duration.ofMillis(2).toNanos(), rig.soon());
+
+            assertThat(get(change.get(0))).isInstanceOf(ShardCommand.QueueChanged.class);
         }
     }
 

@@ -68,17 +68,21 @@ public final class FeedLog {
      * {@code lost} was called before
      */
     public void write(QueueChange change, Consumer<QueueResult> then, Consumer<Fault> refused) {
-        writeTogether(List.of(new Write(change, then, refused)));
+        writeTogether(List.of(new Write(change, then, refused)), 0);
     }
 
     /** The arguments of {@link #write}. */
     record Write(QueueChange change, Consumer<QueueResult> then, Consumer<Fault> refused) {}
 
-    /** Writes changes in their order, in one entry if they fit. Each of them may be refused by itself. */
-    void writeTogether(List<Write> writes) {
-        List<ShardCommand<?>> commands = new ArrayList<>();
+    /**
+     * Writes changes in their order, in one entry if they fit. Each of them may be refused by itself.
+     *
+     * @param patienceNanos how long they may wait to share an entry with another write
+     */
+    void writeTogether(List<Write> writes, long patienceNanos) {
+        List<ShardCommand.OnQueue> commands = new ArrayList<>();
         writes.forEach(one -> commands.add(new ShardCommand.OnQueue(place.id(), queue, one.change())));
-        var results = place.shard().executeTogether(commands, thread.deadline(WRITE_NANOS));
+        var results = place.shard().changeQueues(commands, patienceNanos, thread.deadline(WRITE_NANOS));
         for (int i = 0; i < writes.size(); i++) {
             await(results.get(i), writes.get(i).then(), writes.get(i).refused());
         }

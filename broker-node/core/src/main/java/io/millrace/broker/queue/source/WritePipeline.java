@@ -47,6 +47,11 @@ public final class WritePipeline {
             return true;
         }
 
+        /** Returns how long the change may wait to share an entry with another write. */
+        default long patienceNanos() {
+            return 0;
+        }
+
         /** Whether the result causes deliveries. */
         default boolean delivers() {
             return false;
@@ -124,12 +129,14 @@ public final class WritePipeline {
             return;
         }
         List<FeedLog.Write> all = new ArrayList<>();
+        long patienceNanos = Long.MAX_VALUE;
         for (Slot slot : some) {
+            patienceNanos = Math.min(patienceNanos, slot.command.patienceNanos());
             slot.fault = null;
             all.add(new FeedLog.Write(
                     slot.command.change(), result -> committed(slot, result), why -> refused(slot, why)));
         }
-        log.writeTogether(all);
+        log.writeTogether(all, patienceNanos);
     }
 
     private void committed(Slot slot, QueueResult result) {
