@@ -2,7 +2,8 @@
 """Measures Millrace beside Apache Kafka and RabbitMQ, and prints the figures of docs/reference/performance.md.
 
 Each system runs on loopback, with its default settings. After their JVMs have compiled, the systems take turns in short
-rounds, and each figure is the median of its rounds. Progress and single turns go to standard error. MILLRACE_JAVA_OPTS
+rounds, and each figure is the median of its rounds. The groups fresh and fresh-small start a new cluster for each turn
+instead. Progress and single turns go to standard error. MILLRACE_JAVA_OPTS
 applies to all builds of Millrace. Needs Linux, a JDK and 50 GB of disk in MR_BENCH_HOME (default: a temporary folder).
 The rows with RabbitMQ need the package rabbitmq-server, the row librdkafka needs kcat, and the delays need a C compiler.
 With MILLRACE_NO_BUILD=1, the existing build is measured. If a row fails, the others continue, and the exit code is 1.
@@ -43,12 +44,14 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--quick", action="store_true", help="compare builds in minutes: no optimising compiler, and other defaults (small writes, cluster, alone, short warm-up and turns)")
     parser.add_argument("--fsync-delay", type=positive, metavar="MS", help="add this time to each fsync of all brokers")
     parser.add_argument("--rounds", type=count, default=5, help="default: %(default)s")
+    parser.add_argument("--starts", type=count, default=3, help="rounds of the groups fresh and fresh-small (default: %(default)s)")
+    parser.add_argument("--fresh-megabytes", type=count, default=3000, metavar="MB", help="size of their topic (default: %(default)s)")
     parser.add_argument("--kills", type=count, default=3, help="rounds of the group failover (default: %(default)s)")
     parser.add_argument("--seconds", type=positive, default=2, help="duration of a turn (default: %(default)s)")
     parser.add_argument("--warm-up", type=positive, metavar="SECONDS", help=f"maximum time of the warm-up for each system (default: {limits})")
     parser.add_argument("--minutes", type=positive, default=10, help="duration of the sustained writes for each system and setup (default: %(default)s)")
     parser.add_argument("--flights", type=Path, default=BENCHMARKS.parent / "deploy/demo/flights-200k.ndjson.gz", metavar="FILE", help="gzipped flight events (default: those of the demo)")
-    parser.add_argument("--filler", type=count, default=300, metavar="MB", help="written to each shard of Millrace after the topics, to displace them from its memory (default: %(default)s)")
+    parser.add_argument("--filler", type=size, default=300, metavar="MB", help="written to each shard of Millrace after the topics, to displace them from its memory; 0 for none (default: %(default)s)")
     parser.add_argument("--network-delay", type=positive, metavar="MS", help="add this time to each round trip between the load generator and a broker")
     parser.add_argument("--between-brokers", action="store_true", help="also add the network delay to each round trip between the brokers of Millrace or Kafka")
     parser.add_argument("--profile", type=Path, metavar="FOLDER", help="write a CPU profile of Millrace's brokers for each workload, as text; needs perf")
@@ -82,6 +85,10 @@ def positive(text: str) -> float:
 
 def count(text: str) -> int:
     return int(positive(str(int(text))))
+
+
+def size(text: str) -> int:
+    return 0 if text == "0" else count(text)
 
 
 def selected_rows(setup: Setup, options: argparse.Namespace) -> list[Row]:

@@ -30,14 +30,14 @@ def install_millrace(number: int, folder: Path) -> None:
     if not jars:
         raise SystemExit(f"{folder} has no jars in deploy/target/lib or lib. Build it first.")
     target = HOME / "dist" / f"millrace{number or ''}"
-    shutil.rmtree(target, ignore_errors=True)
-    (target / "lib").mkdir(parents=True)
-    for jar in jars:
-        shutil.copy(jar, target / "lib")
-    shutil.copy(folder / "millrace", target)
-    (target / "deploy").mkdir()
-    for class_list in folder.glob("deploy/*.classlist"):
-        shutil.copy(class_list, target / "deploy")
+    files = {file: target / "lib" for file in jars} | {file: target / "deploy" for file in folder.glob("deploy/*.classlist")} | {folder / "millrace": target}
+    version, installed = repr(sorted((str(file), file.stat().st_mtime_ns) for file in files)), target / "version"
+    if not installed.is_file() or installed.read_text() != version:
+        shutil.rmtree(target, ignore_errors=True)
+        for file, parent in files.items():
+            parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(file, parent)
+        installed.write_text(version)
     subprocess.run([target / "millrace", "prepare"], check=True, stdout=sys.stderr)
 
 

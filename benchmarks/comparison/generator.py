@@ -51,11 +51,14 @@ class Generator:
         self.process.kill()
         self.process.communicate()
 
+    def restart(self) -> None:
+        self.close()
+        self._start()
+
     def disconnect(self, is_interrupted: bool) -> None:
         """Closes all clients. After an interruption, the JVM may still be running a workload."""
         if is_interrupted:
-            self.close()
-            self._start()
+            self.restart()
         else:
             self.call(command="disconnect")
 

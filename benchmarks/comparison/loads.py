@@ -2,12 +2,14 @@
 
 import csv
 import os
+import resource
 import statistics
 import subprocess
 import tempfile
 import time
 from dataclasses import replace
 from datetime import datetime
+from pathlib import Path
 
 from .clusters import HOME, JDK, Cluster
 from .disk import stored_bytes
@@ -45,6 +47,8 @@ class Load:
             return self._sustained(turn, seconds)
         if turn.workload in PREFETCH_BY_WORKLOAD:
             return _perf_test(turn.cluster, PREFETCH_BY_WORKLOAD[turn.workload], max(1, round(seconds)))
+        if turn.workload == "command":
+            return _list_topics(turn.cluster)
         if turn.workload == "share-group":
             return self._share_group(turn)
         if turn.workload == "failover":
@@ -100,6 +104,14 @@ def _with_writeback(figures: Figures) -> Figures:
     start = time.monotonic()
     os.sync()
     return figures | {"synced_mb_per_s": figures["mb"] / (figures["mb"] / figures["mb_per_s"] + time.monotonic() - start)}
+
+
+def _list_topics(cluster: Cluster) -> Figures:
+    command: list[str | Path] = [HOME / "dist" / cluster.name / "millrace", "topic", "list", "--bootstrap", cluster.addresses("native")[0]]
+    before, start = resource.getrusage(resource.RUSAGE_CHILDREN), time.monotonic()
+    subprocess.run(command, check=True, stdin=subprocess.DEVNULL, capture_output=True, timeout=120)
+    after = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return {"cpu_s": after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime, "seconds": time.monotonic() - start}
 
 
 def _perf_test(cluster: Cluster, prefetch: int, seconds: int) -> Figures:

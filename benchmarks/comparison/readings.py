@@ -10,9 +10,9 @@ from .disk import evict
 from .generator import Generator, WorkloadError
 from .memory import live_memory, memory_with_stalled_consumers
 from .usage import usage_of
-from .workloads import LARGE, READINGS, Figures, History, Turn
+from .workloads import FRESH_REPLAYS, LARGE, READINGS, Figures, History, Turn
 
-MAX_CACHING_PASSES = 4
+MAX_CACHING_PASSES = 12  # Millrace fills the page cache gradually.
 CACHED_READ_SHARE = 0.02
 MAX_PASSES = 20  # Each pass has its own consumer, which needs half a second to close.
 
@@ -26,12 +26,12 @@ class Readings:
 
     def write(self, cluster: Cluster, history: History) -> None:
         shape = {"partitions": history.partitions, "megabytes": history.megabytes, "run": history.run_length, "flush": history.records_per_flush, "copies": history.copies}
-        command = "write-random" if history.megabytes else "write-flights"
-        self.written[cluster, history] = self.generator.on_cluster(cluster, history.writer, command, topic=history.topic, file=self.flights, **shape)
+        command = "write-random" if history.megabytes else "write-events"
+        self.written[cluster, history] = self.generator.on_cluster(cluster, history.writer, command, topic=history.topic, file=history.events or self.flights, size=history.record_bytes, **shape)
 
     def displace_tails(self, cluster: Cluster) -> None:
         """Writes other records to each shard, because Millrace serves the newest ones from its own memory."""
-        if cluster.system == "millrace":
+        if cluster.system == "millrace" and self.filler_megabytes:
             shards = len(cluster.metric("millrace_shard_partitions"))
             self.write(cluster, replace(LARGE, topic=f"filler.{time.time_ns()}", partitions=6 * shards, megabytes=self.filler_megabytes * shards))
 
@@ -56,8 +56,6 @@ class Readings:
                 return self.generator.on_cluster(turn.cluster, turn.client, "tail", topic=self.generator.own_topic("tail"), partitions=6, millis=millis, **source)
             case "kcat":
                 return _kcat(turn.cluster, history, int(str(source["count"])))
-            case "fresh":
-                return self._fresh(turn, history)
             case "memory":
                 return self._memory(turn, history)
         deadline = time.monotonic() + seconds
@@ -67,10 +65,23 @@ class Readings:
         total = {name: sum(each[name] for each in passes) for name in passes[0]}
         return total | {"mb_per_s": total["mb"] / total["seconds"]}
 
+    def replay_fresh(self, turn: Turn, history: History) -> Figures:
+        """The CPU time includes the compilers, as users meet them after each start."""
+        source = {"history": history.topic, "first": 0, "last": history.partitions - 1, "count": int(self.written[turn.cluster, history]["count"])}
+        figures: Figures = {}
+        for number in range(1, FRESH_REPLAYS + 1):
+            before = usage_of(turn.cluster.pids())
+            replay = self.generator.on_cluster(turn.cluster, turn.client, "replay", readers=1, **source)
+            used = usage_of(turn.cluster.pids()).since(before)
+            figures |= {f"mb_per_s_{number}": replay["mb"] / replay["seconds"], f"cpu_per_gb_{number}": used.cpu_seconds * 1000 / replay["mb"]}
+            figures |= {f"disk_reads_{number}": used.read_bytes / 1e6 / replay["mb"], f"compiler_share_{number}": used.compiler_share}
+        return figures
+
     def _pass(self, turn: Turn, history: History) -> Figures:
-        if READINGS[turn.workload].is_cold:
+        reading = READINGS[turn.workload]
+        if reading.is_cold:
             evict(turn.cluster.data)
-        return self.generator.on_cluster(turn.cluster, turn.client, "replay", **self._source(turn, history))
+        return self.generator.on_cluster(turn.cluster, turn.client, "replay", readers=reading.readers, **self._source(turn, history))
 
     def _source(self, turn: Turn, history: History) -> dict[str, object]:
         written = self.written.get((turn.cluster, history))
@@ -79,17 +90,6 @@ class Readings:
         if READINGS[turn.workload].is_one_partition:
             return {"history": history.topic, "first": int(written["typical"]), "last": int(written["typical"]), "count": int(written["typical_count"])}
         return {"history": history.topic, "first": 0, "last": history.partitions - 1, "count": int(written["count"])}
-
-    def _fresh(self, turn: Turn, history: History) -> Figures:
-        """The CPU time includes the compilers, as users meet them after each start."""
-        figures: Figures = {}
-        for name in ("first", "second"):
-            before = usage_of(turn.cluster.pids())
-            replay = self._pass(turn, history)
-            used = usage_of(turn.cluster.pids()).since(before)
-            figures |= {f"{name}_mb_per_s": replay["mb"] / replay["seconds"], f"{name}_cpu_per_gb": used.cpu_seconds * 1000 / replay["mb"]}
-            figures |= {f"{name}_disk_reads": used.read_bytes / 1e6 / replay["mb"], f"{name}_compiler_share": used.compiler_share}
-        return figures
 
     def _memory(self, turn: Turn, history: History) -> Figures:
         figures: Figures = {}

@@ -44,6 +44,10 @@ def log(text: str) -> None:
     print(f"{minutes:2}:{seconds:02} {text}", file=sys.stderr, flush=True)
 
 
+def log_figures(turn: Turn, figures: Figures) -> None:
+    log(f"  {turn.title}: {' '.join(f'{figure}={value:.4g}' for figure, value in sorted(figures.items()))}")
+
+
 class Notes:
     """Collects the failures, and the reasons to distrust a figure."""
 
@@ -156,7 +160,7 @@ class Rounds:
             figures |= {"cpu_ms": cpu * 1000 / figures["records"], "cpu_per_gb": cpu * 1000 / figures["mb"], "disk_reads": used.read_bytes / 1e6 / figures["mb"]}
             figures["client_cpu_per_gb"] = (by_client.cpu_seconds - by_client.compiler_seconds) * 1000 / figures["mb"]
             figures |= {"compiler_share": used.compiler_share, "others_cpus": others_cpus, "client_cpus": client_cpus}
-        log(f"  {turn.title}: {' '.join(f'{figure}={value:.4g}' for figure, value in sorted(figures.items()))}")
+        log_figures(turn, figures)
         return figures
 
     @contextmanager

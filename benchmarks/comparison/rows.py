@@ -2,6 +2,8 @@
 
 from dataclasses import dataclass
 
+from .workloads import FRESH_REPLAYS
+
 CLIENTS = {"kafka": "Kafka's client", "native": "native client"}
 
 
@@ -71,17 +73,26 @@ NATIVE_READS = [
         ("native-replay", "replay", "native-views", "The same with `pollViews`"),
         ("native-flights", "flight-batches", "native", "Flights with `poll`"),
         ("native-flights", "flight-batches", "native-handle", "Flights with `handle`"),
-        ("native-flights", "flight-batches", "native-subscribe", "Flights with `Subscribe`"),
-        ("forwarded", "replay-one", "native-subscribe", "One partition with `Subscribe`, through another broker if there is one"),
+        ("native-flights", "flight-batches", "native-read", "Flights with `Read`"),
+        ("forwarded", "replay-one", "native-read", "One partition with `Read`, through another broker if there is one"),
+        ("forwarded", "replay-one", "native-read-leader", "The same at its leader"),
     )
 ]
 NATIVE_WRITES = [Row("native-sustained", "{minutes:g} minutes of native writes: MB/s; CPU s/GB", "sustained", ("synced_mb_per_s", "cpu_per_gb"), "native", "kafka-batches")]
-FRESH = [
-    _row("fresh", f"The {nth} replay of 3 GB after a start: MB/s; CPU s/GB with compilers; disk bytes per byte", f"{nth}_mb_per_s", f"{nth}_cpu_per_gb", f"{nth}_disk_reads")
-    for nth in ("first", "second")
+VARIED_READS = [
+    _cached(workload, f"Cached replay {title}, {name}", client)
+    for workload, title in (("earthquakes", "of earthquakes"), ("large-records", "of records of 100 kB"), ("flight-batches-lz4", "of flights with lz4"), ("eight-readers", "by eight consumers at once"))
+    for client, name in CLIENTS.items()
 ]
-OPTIONAL = [*OTHER_READS, *NATIVE_READS, *NATIVE_WRITES, *FRESH]
-# These rows of all setups form one table. The others have a table for each setup.
+COMMAND = [_row("command", "`millrace topic list`: CPU s; s", "cpu_s", "seconds", client="native")]
+FRESH = [
+    _row(workload, f"Replays 1 to {FRESH_REPLAYS} of batches of {batch}, {name}: {unit}", *(f"{figure}_{number + 1}" for number in range(FRESH_REPLAYS)), client=client)
+    for workload, batch in (("fresh", "256 KiB"), ("fresh-small", "16 KiB"))
+    for client, name in CLIENTS.items()
+    for figure, unit in (("mb_per_s", "MB/s"), ("cpu_per_gb", "CPU s/GB with compilers"), ("disk_reads", "disk bytes per byte"))
+]
+OPTIONAL = [*OTHER_READS, *NATIVE_READS, *VARIED_READS, *NATIVE_WRITES, *COMMAND, *FRESH]
+# These rows of all setups form one table for warm brokers, and one for fresh ones. The others have a table for each setup.
 SUMMARY = [*STREAMING, *OPTIONAL, *MEMORY]
 
 # Rows with the same workload are measured in the same rounds, and share the turns that they have in common.
@@ -126,7 +137,7 @@ class Setup:
 SETUPS = {
     "cluster": Setup("Three brokers", 3, False, 480, [*STREAMING, *OPTIONAL, *SMALL_WRITES, *BATCHES, *BATCHES_ONE, *PRODUCERS, *LOAD_CURVE, *TRANSACTIONS, *SHARE_GROUP, *QUEUE, *FAILOVER]),
     "standalone": Setup("One broker", 1, False, 160, [*SUMMARY, *SMALL_WRITES, *BATCHES, *BATCHES_ONE, *PRODUCERS, *LOAD_CURVE]),
-    "tls": Setup("Three brokers with TLS", 3, True, 300, BATCHES),
+    "tls": Setup("Three brokers with TLS", 3, True, 300, [*BATCHES, *(row for row in STREAMING if row.workload == "replay")]),
 }
 ALL = [row for setup in SETUPS.values() for row in setup.rows]
 # The rows for each name of --only.

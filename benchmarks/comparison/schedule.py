@@ -1,17 +1,19 @@
 """Starts the clusters of a setup, and measures its workloads in an order in which they do not disturb each other."""
 
 import argparse
-from collections.abc import Sequence
-from contextlib import ExitStack
+import os
+from collections.abc import Iterator, Sequence
+from contextlib import ExitStack, contextmanager
+from dataclasses import replace
 
 from .clusters import HOME, Cluster
 from .disk import sustained_megabytes_per_second
 from .loads import Load
 from .profiles import profiled
-from .rounds import Notes, Results, Rounds, log
-from .rows import FAILOVER, QUEUE, SUMMARY, Row, Setup
+from .rounds import Notes, Results, Rounds, log, log_figures
+from .rows import FAILOVER, FRESH, QUEUE, SUMMARY, Row, Setup
 from .tables import Summary, Table
-from .workloads import READINGS, THOUSAND, Turn
+from .workloads import FRESH_HISTORIES, READINGS, THOUSAND, Figures, Turn
 
 MAX_QUEUE_WARM_UP_SECONDS = 180
 DISK_SHARE_OF_SUSTAINED_TIME = 0.1
@@ -36,9 +38,10 @@ class Schedule:
 
         builds = [cluster(name, "millrace", number) for number, name in enumerate(["Millrace", *(name for name, _ in self.options.build)])]
         kafka, rabbitmq = ([] if self.options.alone else [cluster(title, title.lower())] for title in ("Kafka", "RabbitMQ"))
-        if summarized:  # These rows have their own clusters, because they leave many partitions and much data.
+        self._summarize_fresh(Table(self.setup.title, [row for row in summarized if row in FRESH], builds + kafka))
+        if warm := [row for row in summarized if row not in FRESH]:  # These rows have their own clusters, because they leave many partitions and much data.
             with ExitStack() as running:
-                table = Table(self.setup.title, summarized, builds + kafka)
+                table = Table(self.setup.title, warm, builds + kafka)
                 self._summarize(table, Rounds(self.load, self._start(running, [column.cluster for column in table.columns]), self.notes))
         if streams or queue or failover:
             with ExitStack() as running:
@@ -56,18 +59,40 @@ class Schedule:
             stack.push(lambda error, *_: self.load.generator.disconnect(is_interrupted=error is not None))
         return clusters
 
+    def _summarize_fresh(self, table: Table) -> None:
+        """Only one cluster runs at a time, so that none can compile its code while another is measured."""
+        for workload in dict.fromkeys(row.workload for row in table.rows):
+            results: Results = {turn: [] for turn in table.turns(workload)}
+            for number in range(self.options.starts):
+                for turn in [*results][:: -1 if number % 2 else 1]:
+                    with self.notes.attempt(f"workload {workload} ({turn.title})"):
+                        results[turn].append(self._fresh_turn(turn))
+            self.summary.add(table, workload, results)
+
+    def _fresh_turn(self, turn: Turn) -> Figures:
+        history = replace(FRESH_HISTORIES[turn.workload], megabytes=self.options.fresh_megabytes)
+        with ExitStack() as running:
+            self._start(running, [turn.cluster])
+            self.load.generator.restart()  # The clients are as fresh in each turn.
+            log(f"Writing {history.megabytes} MB")
+            self.load.readings.write(turn.cluster, history)
+            os.sync()
+            log(f"Measuring {turn.workload}")
+            with self._profiled(turn.cluster, f"{turn.workload}-{turn.client}"):
+                figures = self.load.readings.replay_fresh(turn, history)
+        log_figures(turn, figures)
+        return figures
+
     def _summarize(self, table: Table, rounds: Rounds) -> None:
-        workloads = [name for name in dict.fromkeys(("fresh", "sustained", *READINGS)) if table.turns(name)]
+        workloads = [name for name in dict.fromkeys(("command", "sustained", *READINGS)) if table.turns(name)]
         # Even idle partitions cost CPU time, so the largest topic is created as late as possible.
         early = [turn for turn in table.turns() if turn.workload in READINGS and turn.history(None) != THOUSAND]
         for workload in workloads:
             turns = table.turns(workload)
-            if workload == "fresh":
-                rounds.write_histories(turns, 1)
-            elif workload in READINGS:
+            if workload in READINGS:
                 rounds.write_histories(early + turns, self.options.rounds)
                 early = []
-            if workload not in ("fresh", "memory"):
+            if workload not in ("command", "memory"):
                 rounds.warm_up(turns, min(1, self.options.seconds), self.warm_up_seconds / len(workloads))
             with self.notes.attempt(f"workload {workload}"):
                 self.summary.add(table, workload, self._sustain(rounds, turns) if workload == "sustained" else self._measure(rounds, turns))
@@ -94,12 +119,16 @@ class Schedule:
 
     def _measure(self, rounds: Rounds, turns: Sequence[Turn]) -> Results:
         options, workload = self.options, turns[0].workload
-        number = {"fresh": 1, "sustained": 1, "memory": 1, "failover": options.kills}.get(workload, options.rounds)
+        number = {"sustained": 1, "memory": 1, "failover": options.kills}.get(workload, options.rounds)
         seconds = options.seconds * (PERCENTILE_TURN_FACTOR if workload in ("end-to-end", "tail") else 1)
+        with self._profiled(rounds.clusters[0], workload):
+            return rounds.measure(turns, number, options.minutes * 60 if workload == "sustained" else seconds)
+
+    @contextmanager
+    def _profiled(self, cluster: Cluster, name: str) -> Iterator[None]:
         with ExitStack() as profiling:
-            if options.profile:
-                profiling.enter_context(profiled(rounds.clusters[0], options.profile / f"{workload}-{self.setup.brokers}{'-tls' if self.setup.has_tls else ''}.txt"))
-            results = rounds.measure(turns, number, options.minutes * 60 if workload == "sustained" else seconds)
-            with self.notes.attempt(f"profile of {workload}"):
+            if self.options.profile and cluster.name == "millrace":
+                profiling.enter_context(profiled(cluster, self.options.profile / f"{name}-{self.setup.brokers}{'-tls' if self.setup.has_tls else ''}.txt"))
+            yield
+            with self.notes.attempt(f"profile of {name}"):
                 profiling.close()
-        return results

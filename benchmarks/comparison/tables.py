@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from .clusters import Cluster
 from .rounds import Results, log
-from .rows import MEMORY, SUMMARY, Row
+from .rows import COMMAND, FRESH, MEMORY, SUMMARY, Row
 from .workloads import Turn
 
 
@@ -22,7 +22,7 @@ class Column:
     def turn(self, row: Row) -> Turn | None:
         if self.flushes and (row in SUMMARY or row.workload in ("share-group", "failover")):
             return None
-        if row in MEMORY and self.cluster.system != "millrace":
+        if row in MEMORY + COMMAND and self.cluster.system != "millrace":
             return None
         return Turn(self.cluster, row.client if self.cluster.system == "millrace" else row.rival_client, row.workload, self.flushes)
 
@@ -76,13 +76,15 @@ class Summary:
                     self.columns.setdefault(f"{table.title}: ratio to {column.title}", {})[row] = "; ".join(ratios)
 
     def print(self) -> None:
-        if self.columns:
-            print()
-            _print_line(["Workload", *self.columns])
-            _print_line(["---"] * (1 + len(self.columns)))
-        for row in SUMMARY:
-            if any(cells := [column.get(row, "") for column in self.columns.values()]):
-                _print_line([self._title(row), *cells])
+        for title, rows in (("Fresh brokers", FRESH), ("Warm brokers", [row for row in SUMMARY if row not in FRESH])):
+            columns = {name: column for name, column in self.columns.items() if any(row in column for row in rows)}
+            if columns:
+                print()
+                _print_line([title, *columns])
+                _print_line(["---"] * (1 + len(columns)))
+            for row in rows:
+                if any(cells := [column.get(row, "") for column in columns.values()]):
+                    _print_line([self._title(row), *cells])
 
     def _title(self, row: Row) -> str:
         return row.title.format(minutes=self.minutes)
@@ -93,7 +95,7 @@ def _print_line(cells: Sequence[str]) -> None:
 
 
 def _number(value: float) -> str:
-    return f"{value:,.0f}" if value >= 20 else f"{value:.1f}" if value >= 2 else f"{value:.2f}"
+    return f"{value:,.0f}" if value >= 20 else f"{value:.1f}" if value >= 10 else f"{value:.2f}"
 
 
 def _cell(values: list[float]) -> str:

@@ -1,8 +1,9 @@
 """Defines the topics that are written once, and the workloads that share them."""
 
 from dataclasses import dataclass, replace
+from pathlib import Path
 
-from .clusters import Cluster
+from .clusters import BENCHMARKS, Cluster
 
 Figures = dict[str, float]
 
@@ -14,13 +15,16 @@ class History:
     writer: str
     """A client of LoadMain."""
     megabytes: int = 0
-    """0 means the flight events."""
+    """0 means the events of a file."""
     run_length: int = 1
     """The number of consecutive records for one partition."""
     records_per_flush: int = 0
     """Gives every system the same batches. With linger.ms=5, 100 corresponds to 20,000 records/s."""
     copies: int = 1
-    """How often the flight events are written."""
+    """How often the events are written."""
+    events: Path | None = None
+    """None means the flight events."""
+    record_bytes: int = 1024
 
 
 LARGE = History("large", 6, "kafka-batches", 256, 250)
@@ -29,8 +33,14 @@ THOUSAND = History("thousand", 1000, "kafka", 150, 15)
 FLIGHTS = History("flights", 100, "kafka-flushed", records_per_flush=100)
 FLIGHTS_LZ4 = History("flights-lz4", 100, "kafka-flushed-lz4", records_per_flush=100)
 FLIGHT_BATCHES = History("flight-batches", 100, "kafka-batches", copies=10)
-FRESH = History("fresh", 6, "kafka-batches", 3000, 250)
+FLIGHT_BATCHES_LZ4 = History("flight-batches-lz4", 100, "kafka-batches-lz4", copies=10)
+EARTHQUAKES = History("earthquakes", 6, "kafka-batches", copies=200, events=BENCHMARKS.parent / "integration-tests/src/test/resources/io/millrace/it/earthquakes.ndjson.gz")
+LARGE_RECORDS = History("large-records", 6, "kafka-batches", 256, 2, record_bytes=100_000)
+ONE = History("one", 1, "kafka-batches", 48)
 SINGLES = History("singles", 100, "kafka-flushed", 100, records_per_flush=100)
+# Each turn of these workloads starts a new cluster. An option sets their size.
+FRESH_HISTORIES = {"fresh": History("fresh", 6, "kafka-batches", run_length=250), "fresh-small": History("fresh", 6, "kafka", run_length=15)}
+FRESH_REPLAYS = 4
 
 
 @dataclass(frozen=True)
@@ -39,15 +49,19 @@ class Reading:
     action: str = "replay"
     is_cold: bool = False
     is_one_partition: bool = False
+    readers: int = 1
 
 
 # They are measured in this order. A latency workload adds records, so it follows the replay of its topic.
 READINGS = {
-    "fresh": Reading(FRESH, "fresh"),
     "replay": Reading(LARGE),
     "replay-cold": Reading(LARGE, is_cold=True),
-    "replay-one": Reading(LARGE, is_one_partition=True),
+    "replay-one": Reading(ONE),
+    "eight-readers": Reading(LARGE, readers=8),
+    "large-records": Reading(LARGE_RECORDS),
+    "earthquakes": Reading(EARTHQUAKES),
     "flight-batches": Reading(FLIGHT_BATCHES),
+    "flight-batches-lz4": Reading(FLIGHT_BATCHES_LZ4),
     "librdkafka": Reading(LARGE, "kcat"),
     "replay-100": Reading(HUNDRED),
     "flights": Reading(FLIGHTS, is_cold=True),

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Creates and fills a topic for replays, with the same records in every system. Used once, by one thread. */
 final class History {
-    private static final Pattern ORIGIN = Pattern.compile("\"origin\":\\s*\"([^\"]*)\"");
+    private static final Pattern KEY = Pattern.compile("\"(?:origin|net)\":\\s*\"([^\"]*)\"");
 
     private final KafkaClient client;
     private final Topic topic;
@@ -40,32 +40,33 @@ final class History {
     }
 
     /** Writes {@code runLength} records of random bytes to each partition in turn. */
-    Map<String, Double> writeRandom(int megabytes, int runLength) {
-        byte[] value = new byte[Workloads.RECORD_BYTES];
+    Map<String, Double> writeRandom(int megabytes, int runLength, int recordBytes) {
+        byte[] value = new byte[recordBytes];
         new SplittableRandom(1).nextBytes(value);
-        while (sent < Workloads.recordsIn(megabytes)) {
+        while (sent < megabytes * 1_000_000L / recordBytes) {
             send(new ProducerRecord<>(topic.name(), (int) (sent / runLength % topic.partitions()), null, value));
         }
         return finish();
     }
 
-    /** Writes each line of a gzipped file of flight events, with its airport of origin as the key. */
-    Map<String, Double> writeFlights(Path file, int copies) {
+    /** Writes each line of a gzipped file of events. The key is a flight's origin, or an earthquake's network. */
+    Map<String, Double> writeEvents(Path file, int copies) {
         for (int copy = 0; copy < copies; copy++) {
-            sendFlights(file);
+            sendEvents(file);
         }
         return finish();
     }
 
-    private void sendFlights(Path file) {
+    private void sendEvents(Path file) {
         try (var lines = new BufferedReader(
                 new InputStreamReader(new GZIPInputStream(Files.newInputStream(file)), StandardCharsets.UTF_8))) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                Matcher origin = ORIGIN.matcher(line);
-                if (!origin.find()) {
-                    throw new IllegalArgumentException("Line " + (sent + 1) + " of " + file + " has no origin");
+                Matcher field = KEY.matcher(line);
+                if (!field.find()) {
+                    throw new IllegalArgumentException(
+                            "Line " + (sent + 1) + " of " + file + " has no field origin or net");
                 }
-                byte[] key = origin.group(1).getBytes(StandardCharsets.UTF_8);
+                byte[] key = field.group(1).getBytes(StandardCharsets.UTF_8);
                 send(new ProducerRecord<>(topic.name(), key, line.getBytes(StandardCharsets.UTF_8)));
             }
         } catch (IOException e) {

@@ -96,9 +96,11 @@ public final class LoadMain {
             case "producers" ->
                 Workloads.produceTogether(producers(request), request.time(), request.number("megabytes"));
             case "sustained" -> workloads(request).sustain(request.time(), request.number("megabytes"));
-            case "write-random" -> history(request).writeRandom(request.number("megabytes"), request.number("run"));
-            case "write-flights" ->
-                history(request).writeFlights(Path.of(request.text("file")), request.number("copies"));
+            case "write-random" ->
+                history(request)
+                        .writeRandom(request.number("megabytes"), request.number("run"), request.number("size"));
+            case "write-events" ->
+                history(request).writeEvents(Path.of(request.text("file")), request.number("copies"));
             case "replay" -> replayOnce(request);
             case "tail" -> {
                 Workloads tail = workloads(request);
@@ -137,9 +139,9 @@ public final class LoadMain {
 
     private Map<String, Double> replayOnce(Request request) {
         if (!request.text("client").startsWith("native-")) {
-            try (Replay replay = replay(request)) {
-                return replay.once();
-            }
+            return Replay.together(IntStream.range(0, request.number("readers"))
+                    .mapToObj(number -> replay(request.with("instance", number)))
+                    .toList());
         }
         NativeReplay replay = new NativeReplay(
                 ((NativeClient) client(request.with("client", "native"))).library(),
@@ -153,8 +155,8 @@ public final class LoadMain {
             case "native-copies" -> replay.sum(false);
             case "native-views" -> replay.sum(true);
             case "native-handle" -> replay.handle();
-            case "native-subscribe" ->
-                replay.subscribe(List.of(request.text("bootstrap").split(",")));
+            case "native-read" -> replay.read(request.text("bootstrap").split(","), 1);
+            case "native-read-leader" -> replay.read(request.text("bootstrap").split(","), 0);
             default -> throw new IllegalArgumentException("Unknown client: " + request.text("client"));
         };
     }
@@ -198,6 +200,11 @@ public final class LoadMain {
                         bootstrap,
                         authority,
                         Map.of("linger.ms", LINGER_UNTIL_FLUSH_MILLIS, "compression.type", "lz4"));
+            case "kafka-batches-lz4" -> {
+                Map<String, Object> settings = new HashMap<>(LARGE_BATCHES);
+                settings.put("compression.type", "lz4");
+                yield new KafkaClient(bootstrap, authority, settings);
+            }
             case "kafka-batches" -> new KafkaClient(bootstrap, authority, LARGE_BATCHES);
             default -> throw new IllegalArgumentException("Unknown client: " + kind);
         });

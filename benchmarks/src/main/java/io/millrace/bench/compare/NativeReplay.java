@@ -9,6 +9,7 @@ import io.millrace.client.MillraceClient;
 import io.millrace.client.Replay;
 import io.millrace.client.Subscription;
 import io.millrace.v1.FetchServiceGrpc;
+import io.millrace.v1.ReadRequest;
 import io.millrace.v1.SubscribeRequest;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -87,14 +88,15 @@ final class NativeReplay {
         }
     }
 
-    /** Subscribes with generated stubs at the broker after the first partition's leader, which is the same one if it is alone. */
-    Map<String, Double> subscribe(List<String> brokers) {
+    /** Reads with generated stubs, at the broker whose id is {@code distance} after that of the first partition's leader. */
+    Map<String, Double> read(String[] brokers, int distance) {
         int leader = client.admin()
                 .describeTopic(topic)
                 .partitions()
                 .get(partitions.get(0))
                 .leader();
-        ManagedChannel channel = NettyChannelBuilder.forTarget(brokers.get(leader % brokers.size()))
+        ManagedChannel channel = NettyChannelBuilder.forTarget(
+                        brokers[Math.floorMod(leader - 1 + distance, brokers.length)])
                 .usePlaintext()
                 .build();
         Metadata forward = new Metadata();
@@ -108,7 +110,7 @@ final class NativeReplay {
             long start = nanos.getAsLong();
             FetchServiceGrpc.newBlockingStub(channel)
                     .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(forward))
-                    .subscribe(request.build())
+                    .read(ReadRequest.newBuilder().setBase(request).build())
                     .forEachRemaining(response -> response.getRecordsList()
                             .forEach(record -> count(record.getValue().size())));
             return figuresSince(start);

@@ -2,6 +2,7 @@ package io.millrace.bench.compare;
 
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -24,7 +25,25 @@ final class Replay implements AutoCloseable {
         this.nanos = nanos;
     }
 
-    Map<String, Double> once() {
+    /** Runs replays at the same time, and closes them. Returns their sums, and the time of the slowest. */
+    static Map<String, Double> together(List<Replay> replays) {
+        try {
+            List<CompletableFuture<Map<String, Double>>> running = replays.stream()
+                    .map(replay -> CompletableFuture.supplyAsync(replay::once, Workloads.NEW_THREAD))
+                    .toList();
+            Map<String, Double> total = new HashMap<>();
+            for (CompletableFuture<Map<String, Double>> each : running) {
+                each.join()
+                        .forEach((name, value) ->
+                                total.merge(name, value, name.equals("seconds") ? Math::max : Double::sum));
+            }
+            return total;
+        } finally {
+            replays.forEach(Replay::close);
+        }
+    }
+
+    private Map<String, Double> once() {
         long start = nanos.getAsLong();
         pass(() -> false);
         return Map.of("seconds", (nanos.getAsLong() - start) / 1e9, "records", (double) records, "mb", bytes / 1e6);
