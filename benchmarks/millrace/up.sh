@@ -19,6 +19,10 @@ if [ -z "${ONLY:-}" ]; then
   [ "${KEEP:-}" = 1 ] || rm -rf "$DATA"
 fi
 mkdir -p "$DATA"
+# Empty seeds wait for the marker of `cluster init`. It is written directly, because earlier releases lack the command.
+if [ "$NODES" -gt 1 ] && ! compgen -G "$DATA/node*/shards" > /dev/null; then
+  mkdir -p "$DATA/node1" && touch "$DATA/node1/cluster.init"
+fi
 CERTS="$MR_BENCH_HOME/certs"
 if [ "${TLS:-}" = 1 ] && [ ! -d "$CERTS" ]; then
   "$MR_BENCH_HOME/dist/millrace/millrace" cert create --out "$CERTS" --brokers "$(seq -s, -f '%g=127.0.0.1' "$NODES")" 2> /dev/null

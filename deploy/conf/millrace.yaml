@@ -42,19 +42,14 @@ data-directory: /var/lib/millrace
 #cluster.leader-racks:
 
 # Comma-separated list of seed brokers, as host:port. Use each broker's cluster.port. To create a cluster,
-# list all 1, 3 or 5 initial brokers, and use the same list on each. To join an existing cluster, list some of
-# its running brokers. If empty, the broker is standalone.
+# list all 1, 3 or 5 initial brokers, use the same list on each, and run `millrace cluster init` on one. To
+# join an existing cluster, list some of its running brokers. If empty, the broker is standalone.
 #cluster.seeds:
 
 # Comma-separated list of the brokers that are not seeds, as host:port. A broker with an empty data directory
 # joins the cluster of any of them, and forms a new cluster only after all have responded that they are in
 # none. Requires cluster.seeds.
 #cluster.contacts:
-
-# If true, a broker with an empty data directory never forms a cluster, but waits until it can join one. Set
-# it on all brokers once the cluster runs, so that seeds that lose their disks cannot form a second cluster.
-# Requires cluster.seeds.
-#cluster.join-only: false
 
 # How long a seed that is in no cluster listens for members of an existing one before it agrees to form a new
 # one. Running members that can reach it call within two seconds.
@@ -385,7 +380,8 @@ data-directory: /var/lib/millrace
 # the broker is secured. off: the broker is not secured, and any client that can reach it has full access.
 # brokers: an intermediate step for securing a running cluster; brokers need certificates, and authentication
 # is optional for clients. auto: a new broker is secured if it is reachable from other machines, an existing
-# broker keeps its mode, and a broker that joins a cluster adopts the mode of the cluster.
+# broker keeps its mode, and a broker that joins a cluster adopts the mode of the cluster. With auto, a broker
+# refuses to start if other machines could use it without a login.
 #security: auto
 
 # PEM file with the certificate of this broker, followed by any intermediate certificates. A relative path is

@@ -8,7 +8,7 @@
 #   ./millrace login --user ann
 #   ./millrace cluster status
 #
-# The cluster requires TLS and authentication. To disable both, set MILLRACE_SECURITY=off for the first `up`.
+# The cluster requires TLS and authentication. To disable both, set MILLRACE_SECURITY=off for every `up`.
 # Every container can read all private keys, including the CA's. In production, give each broker only its own directory.
 # The brokers' advertised addresses are unreachable from the host. With --forward, brokers forward requests to the leaders.
 # Kafka clients connect to localhost:9092 and RabbitMQ clients to localhost:5672. From other containers, use broker-1.
@@ -45,13 +45,16 @@ x-settings: &settings
   MILLRACE_HTTP_CONSOLE_HOSTS: localhost
 
 services:
-  # Creates the certificates once.
+  # Creates the certificates once, and lets the brokers form a cluster if all their volumes are empty.
   certificates:
     <<: *image
     entrypoint: ["bash", "-c"]
     command:
-      - "[ -e /etc/millrace/tls/3/broker.pem ] || exec millrace cert create --brokers 1=broker-1,2=broker-2,3=broker-3 --out /etc/millrace/tls"
-    volumes: ["certificates:/etc/millrace/tls"]
+      - |
+        set -e
+        [ -e /etc/millrace/tls/3/broker.pem ] || millrace cert create --brokers 1=broker-1,2=broker-2,3=broker-3 --out /etc/millrace/tls
+        [ -e /var/lib/millrace/cluster ] || millrace cluster init /var/lib/millrace
+    volumes: ["broker-1:/var/lib/millrace", "certificates:/etc/millrace/tls"]
   broker-1:
     <<: *broker
     environment:

@@ -41,7 +41,15 @@ fi
 
 for argument in "$@"; do
     [ "$argument" = --set ] || settings+=("$argument")
+    [[ $argument != data-directory=* ]] || MILLRACE_DATA_DIRECTORY=${argument#*=}
 done
+
+# Every broker is a seed or a contact, so a cluster forms only if all volumes are empty. The marker of
+# `millrace cluster init` is written directly, because an earlier image lacks the command.
+if [[ $id == 1 && ! -e $MILLRACE_DATA_DIRECTORY/cluster ]]; then
+    mkdir -p "$MILLRACE_DATA_DIRECTORY"
+    : >"$MILLRACE_DATA_DIRECTORY/cluster.init"
+fi
 
 # One outside address for all brokers cannot work, so this is the exception to the precedence of the arguments.
 if [ -n "$outside" ]; then

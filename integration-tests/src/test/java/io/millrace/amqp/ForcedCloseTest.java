@@ -9,6 +9,7 @@ import com.rabbitmq.client.ShutdownSignalException;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.testing.FreePorts;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.AdminServiceGrpc;
@@ -155,7 +156,7 @@ final class ForcedCloseTest {
         for (List<Integer> own : ports) {
             int id = starts.size() + 1;
             starts.add(threads.submit(() -> AmqpBroker.start(
-                    directory.resolve("broker-" + id),
+                    TestBroker.init(directory.resolve("broker-" + id)),
                     "cluster.broker-id=" + id,
                     "cluster.seeds=" + seeds,
                     "cluster.port=" + own.get(0),

@@ -8,7 +8,8 @@ import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCertificates;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.common.Directories;
-import io.millrace.error.ErrorCode;
+import io.millrace.common.InitMarker;
+import io.millrace.testing.FreePorts;
 import io.millrace.testing.FullStage;
 import io.millrace.testing.Nightly;
 import io.millrace.v1.BrokerChange;
@@ -16,6 +17,11 @@ import io.millrace.v1.ChangeBrokerRequest;
 import io.millrace.v1.DescribeClusterResponse;
 import io.millrace.v1.ListTopicsRequest;
 import java.io.IOException;
+import java.net.ConnectException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -96,11 +102,12 @@ final class LostSeedTest {
 
     @Test
     @Nightly
-    void lateCallersDoNotStopASecondClusterAndJoinOnlyPreventsIt() throws IOException {
+    void anEmptySeedFormsASecondClusterOnlyAfterInit() throws IOException {
         try (TestCluster cluster = TestCluster.start(directory, 1)) {
             UUID id = grow(cluster);
             cluster.stopAll();
             empty(cluster, 1);
+            TestBroker.init(cluster.directory(1));
             TestBroker second = cluster.start(1);
             assertThat(second.broker.clusterId()).isNotEqualTo(id);
             adopt(cluster, List.of(cluster.startLater(2), cluster.startLater(3)));
@@ -111,7 +118,7 @@ final class LostSeedTest {
 
             cluster.stopAll();
             empty(cluster, 1);
-            CompletableFuture<TestBroker> seed = cluster.startLater(1, "cluster.join-only=true");
+            CompletableFuture<TestBroker> seed = cluster.startLater(1);
             await().during(Duration.ofSeconds(2)).atMost(PATIENCE).until(() -> !seed.isDone());
             adopt(cluster, List.of(cluster.startLater(2), cluster.startLater(3), seed));
             assertMember(cluster.broker(1), id);
@@ -156,12 +163,28 @@ final class LostSeedTest {
 
     @Test
     @FullStage
-    void standaloneDataFormsNoClusterWithJoinOnly() {
+    void anEmptySeedNamesTheCommandThatItWaitsFor() throws IOException {
         try (TestCluster cluster = TestCluster.of(directory, 1)) {
-            TestBroker.start(cluster.directory(1)).close();
-            assertThat(ClusterLifeTest.refusal(cluster.startLater(1, "cluster.join-only=true")))
-                    .isEqualTo(ErrorCode.INVALID_CONFIG);
-            assertThat(cluster.directory(1).resolve("cluster")).doesNotExist();
+            Path data = cluster.directory(1);
+            int http = FreePorts.take(1).get(0);
+            CompletableFuture<TestBroker> seed = CompletableFuture.supplyAsync(
+                    () -> TestBroker.start(data, cluster.settings(1, "http.port=" + http)),
+                    task -> new Thread(task, "start-1").start());
+            HttpClient client = HttpClient.newHttpClient();
+            HttpRequest readiness = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + http + "/readyz"))
+                    .build();
+            await().atMost(PATIENCE)
+                    .ignoreException(ConnectException.class)
+                    .untilAsserted(() -> assertThat(client.send(readiness, HttpResponse.BodyHandlers.ofString())
+                                    .body())
+                            .contains("millrace cluster init " + data));
+            assertThat(data.resolve("cluster")).doesNotExist();
+
+            InitMarker marker = new InitMarker(data);
+            marker.createIfUnused();
+            adopt(cluster, List.of(seed));
+            cluster.awaitReady();
+            assertThat(marker.exists()).isFalse();
         }
     }
 
@@ -172,6 +195,7 @@ final class LostSeedTest {
             UUID id = grow(cluster);
             cluster.stopAll();
             empty(cluster, 1);
+            TestBroker.init(cluster.directory(1));
 
             CompletableFuture<TestBroker> seed = cluster.startLater(
                     1, "cluster.contacts=127.0.0.1:" + cluster.ports(2).get(0));

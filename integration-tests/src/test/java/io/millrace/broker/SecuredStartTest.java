@@ -8,12 +8,14 @@ import static org.awaitility.Awaitility.await;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.TlsChannelCredentials;
+import io.millrace.broker.config.ConfigException;
 import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCertificates;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
+import io.millrace.testing.FreePorts;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.AdminServiceGrpc;
 import io.millrace.v1.ListTopicsRequest;
@@ -102,13 +104,36 @@ final class SecuredStartTest {
     }
 
     @Test
-    void anExistingOpenBrokerStaysOpen() {
+    void anOpenBrokerThatBecomesReachableNeedsAChoice() {
         TestBroker.start(directory).close();
-        try (TestBroker broker = TestBroker.start(directory, EVERYWHERE)) {
-            list(broker);
-            assertThat(broker.broker.firstLogin()).isNull();
+        for (String reachable : List.of(EVERYWHERE, "amqp.host=0.0.0.0")) {
+            assertThatExceptionOfType(ConfigException.class)
+                    .isThrownBy(() -> TestBroker.start(directory, reachable, "amqp.port=0"))
+                    .withMessageContainingAll("security: off", "security: on");
         }
         assertThat(directory.resolve("tls")).doesNotExist();
+        try (TestBroker broker = TestBroker.start(directory, EVERYWHERE, "security=off")) {
+            list(broker);
+        }
+        try (TestBroker broker = TestBroker.start(directory, EVERYWHERE, "security=on")) {
+            assertSecured(broker);
+        }
+    }
+
+    @Test
+    void aReachableMemberOfAnOpenClusterNeedsAChoice() {
+        try (TestCluster cluster = TestCluster.start(directory, 1, "cluster.host=127.0.0.1")) {
+            cluster.usePorts(2, FreePorts.take(3));
+            assertThatExceptionOfType(CompletionException.class)
+                    .isThrownBy(() -> cluster.start(2, EVERYWHERE))
+                    .withMessageContaining("security: off");
+            assertThat(cluster.directory(2).resolve("cluster")).doesNotExist();
+
+            cluster.stop(1);
+            assertThatExceptionOfType(CompletionException.class)
+                    .isThrownBy(() -> cluster.start(1, EVERYWHERE))
+                    .withMessageContaining("security: off");
+        }
     }
 
     @Test

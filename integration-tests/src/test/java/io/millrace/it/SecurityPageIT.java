@@ -44,7 +44,8 @@ final class SecurityPageIT {
             ssh() {
               [ "$1" != -t ] || shift
               local root="$MACHINES/${1##*.}" enter="ENTER_${1##*.}" command="${*:2}"
-              ROOT="$root" ${!enter} bash -c "${command//\\/etc/$root/etc}"
+              command="${command//\\/etc/$root/etc}"
+              ROOT="$root" ${!enter} bash -c "${command//\\/var/$root/var}"
             }
             scp() {
               local target="${*: -1}"

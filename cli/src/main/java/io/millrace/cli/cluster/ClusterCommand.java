@@ -9,6 +9,7 @@ import picocli.CommandLine.Command;
         header = "Manage a cluster, or run one locally.",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
+            ClusterInitCommand.class,
             ClusterStatusCommand.class,
             ClusterCanStopCommand.class,
             ClusterBrokerCommand.class,
@@ -34,7 +35,7 @@ import picocli.CommandLine.Command;
 public final class ClusterCommand extends CommandGroup {
     public ClusterCommand() {
         super(
-                "missing subcommand: expected status, can-stop, broker, history, balance, add, drain, replace, remove, replication, recover, finalize,"
+                "missing subcommand: expected init, status, can-stop, broker, history, balance, add, drain, replace, remove, replication, recover, finalize,"
                         + " secure or local");
     }
 }

@@ -38,7 +38,7 @@ import picocli.CommandLine.Option;
         name = "doctor",
         header = "Check this machine and the cluster for problems, and suggest fixes.",
         description = "Checks the Java version, the open file limit, the ports, free disk space, fsync"
-                + " latency, the local broker's certificates, the cluster's security, seeds and settings, storage quotas, queues, backups and mirrors."
+                + " latency, the local broker's certificates, the cluster's security and settings, storage quotas, queues, backups and mirrors."
                 + " Also checks the version, clock and object store of each broker, and whether its gRPC and Kafka addresses"
                 + " are reachable from this machine.",
         footer = {
@@ -111,7 +111,6 @@ public final class DoctorCommand extends TerminalCommand {
         ConnectionOptions.Target target = connection.target(terminal);
         ClusterDescription cluster;
         Optional<BalanceReport> balance;
-        Optional<Finding> joinOnly;
         List<Finding> quotas;
         List<Finding> queues;
         Optional<Backups.Status> backups;
@@ -119,7 +118,6 @@ public final class DoctorCommand extends TerminalCommand {
         try (MillraceClient client = connection.open(terminal, PATIENCE)) {
             cluster = client.admin().describeCluster();
             balance = BalanceReport.query(client);
-            joinOnly = JoinOnly.look(client, cluster);
             quotas = StorageQuotas.look(client);
             queues = HoldingQueues.look(client);
             backups = BackupHealth.query(client);
@@ -146,7 +144,6 @@ public final class DoctorCommand extends TerminalCommand {
             findings.addAll(KafkaAddresses.look(cluster, PATIENCE));
         }
         ClusterSecurity.look(cluster).ifPresent(findings::add);
-        joinOnly.ifPresent(findings::add);
         cluster.settingDifferences()
                 .forEach(
                         difference -> findings.add(

@@ -1,6 +1,7 @@
 package io.millrace.cli.local;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.millrace.common.InitMarker;
 import io.millrace.common.Threads;
 import java.io.BufferedReader;
 import java.io.File;
@@ -113,6 +114,9 @@ final class LocalBroker {
     void start() throws IOException {
         Files.createDirectories(directory);
         Files.deleteIfExists(ready());
+        if (id == 1) {
+            new InitMarker(directory.resolve("data")).createIfUnused();
+        }
         ProcessBuilder builder = new ProcessBuilder(command);
         Map<String, String> environment = builder.environment();
         environment.put("MILLRACE_NO_BUILD", "1");

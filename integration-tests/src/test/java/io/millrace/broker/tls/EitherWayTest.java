@@ -114,7 +114,7 @@ final class EitherWayTest {
         List<Integer> ports = FreePorts.take(3);
         assertThatExceptionOfType(FaultException.class)
                 .isThrownBy(() -> TestBroker.start(
-                        directory,
+                        TestBroker.init(directory),
                         "security=on",
                         "cluster.seeds=127.0.0.1:" + ports.get(0),
                         "cluster.port=" + ports.get(0),

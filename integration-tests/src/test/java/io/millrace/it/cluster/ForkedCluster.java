@@ -2,6 +2,7 @@ package io.millrace.it.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.client.Admin;
 import io.millrace.client.ClientConfig;
 import io.millrace.client.ClusterDescription;
@@ -10,6 +11,7 @@ import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
 import io.millrace.client.NewTopic;
 import io.millrace.client.PartitionDescription;
+import io.millrace.common.InitMarker;
 import io.millrace.error.ErrorCode;
 import io.millrace.testing.FreePorts;
 import java.io.IOException;
@@ -196,6 +198,7 @@ public final class ForkedCluster implements AutoCloseable {
     }
 
     private BrokerProcess launch(int id) {
+        initIfNew(id);
         int[] own = ports.get(id - 1);
         List<String> options =
                 new ArrayList<>(List.of("--port", Integer.toString(own[0]), "--http-port", Integer.toString(own[1])));
@@ -235,6 +238,15 @@ public final class ForkedCluster implements AutoCloseable {
         wrapper.addAll(wrappers.getOrDefault(id, List.of()));
         return new BrokerProcess(
                 builds.getOrDefault(id, Installation.launcher()), home(id), wrapper, heap, options, environment);
+    }
+
+    /** Runs {@code cluster init} for a seed of the build under test, unless a broker has data. */
+    private void initIfNew(int id) {
+        boolean isNew = IntStream.rangeClosed(1, capacity())
+                .noneMatch(any -> new InitMarker(home(any).resolve("data")).isDirectoryUsed());
+        if (isNew && id <= seedCount && !builds.containsKey(id)) {
+            TestBroker.init(home(id).resolve("data"));
+        }
     }
 
     /** The first release had no listeners for Kafka and AMQP clients. */

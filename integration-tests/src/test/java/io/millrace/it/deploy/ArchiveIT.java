@@ -89,6 +89,7 @@ final class ArchiveIT {
         shell.define(
                 "ports=(" + FreePorts.take(9).stream().map(String::valueOf).collect(Collectors.joining(" ")) + ")");
         shell.run("""
+            millrace cluster init 1
             for id in 1 2 3; do
                 broker $id --set cluster.broker-id=$id --set cluster.seeds=127.0.0.1:${ports[0]},127.0.0.1:${ports[1]},127.0.0.1:${ports[2]} \\
                     --set cluster.port=${ports[id - 1]} --set cluster.raft-port=${ports[id + 2]} --set cluster.payload-port=${ports[id + 5]}

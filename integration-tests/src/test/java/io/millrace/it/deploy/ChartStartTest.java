@@ -2,6 +2,7 @@ package io.millrace.it.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.common.InitMarker;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.util.List;
@@ -22,6 +23,7 @@ final class ChartStartTest {
         shell.write("millrace", "#!/bin/sh\nprintf '%s\\n' \"$@\"\n");
         shell.run("chmod +x millrace; cp \"$CHECKOUT\"/deploy/chart/files/start.sh .; echo 3 >replicas");
         shell.define("export PATH=\"$WORK:$PATH\" POD_NAME=m-1 STATEFUL_SET=m BROKER_DOMAIN=brokers SEEDS=1");
+        shell.define("export MILLRACE_DATA_DIRECTORY=data");
     }
 
     @AfterEach
@@ -36,6 +38,17 @@ final class ChartStartTest {
                         "cluster.broker-id=1",
                         "cluster.contacts=m-1.brokers:7072,m-2.brokers:7072",
                         "amqp.product=two words");
+    }
+
+    @Test
+    void onlyTheFirstBrokerIsMarkedAndOnlyUntilItIsAMember() {
+        shell.run("bash ./start.sh; test ! -e data");
+        shell.run("POD_NAME=m-0 bash ./start.sh --set data-directory=own; test ! -e data");
+        InitMarker marker = new InitMarker(Path.of(shell.run("realpath own")));
+        assertThat(marker.exists()).isTrue();
+
+        shell.run("rm own/*; touch own/cluster; POD_NAME=m-0 bash ./start.sh --set data-directory=own");
+        assertThat(marker.exists()).isFalse();
     }
 
     @ParameterizedTest

@@ -176,7 +176,9 @@ final class SystemdIT {
         run("systemctl kill --kill-whom main --signal KILL millrace{,2,3}; systemctl stop millrace{,2,3}");
         run(startInTurn);
         run("systemctl stop millrace{,2,3}; rm -r /var/lib/millrace{,2,3}/data");
-        run(startInTurn);
+        run("systemctl start millrace{,2,3}; systemctl status millrace | grep 'millrace cluster init'");
+        run("runuser -u millrace -- millrace cluster init /var/lib/millrace/data");
+        shell.await("for id in 1 2 3; do curl -f http://10.0.0.$id:7071/readyz; done");
     }
 
     /** Lintian's other checks object to the bundled Java runtime and libraries. */

@@ -179,7 +179,6 @@ final class LostMajorityIT {
                 assertQueueDelivers(client, jobs);
                 assertBackupsContinue(cluster, client.admin().backups());
 
-                cluster.configure("cluster.join-only=true");
                 cluster.awaitReady(cluster.join());
                 cluster.awaitReady(cluster.join());
                 var unused = run(cluster, "cluster replace");
@@ -270,7 +269,7 @@ final class LostMajorityIT {
 
             // The operator repeats only one change, adds brokers, and ends the pause.
             set(client, "history", RETENTION, "1d");
-            cluster.configure("storage.recovery-pause=0s", "cluster.join-only=true");
+            cluster.configure("storage.recovery-pause=0s");
             var unusedTime = cluster.stop(1);
             List.of(2, 3).forEach(cluster::wipe);
             cluster.ids().forEach(cluster::restart);

@@ -7,9 +7,7 @@ import io.millrace.broker.cluster.SecurityLevel;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.metadata.replica.MetadataView;
 import io.millrace.broker.peer.Introduction;
-import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
-import io.millrace.protocol.Faults;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -32,11 +30,14 @@ final class Joining {
         /** Returns the ID of a cluster that this broker forms. */
         UUID newClusterId();
 
-        /** Stores durably that the directory belongs to a cluster. */
+        /** Returns whether {@code cluster init} has marked the directory, which it can do at any time. */
+        boolean hasInitMarker();
+
+        /** Stores durably that the directory belongs to a cluster, and deletes its marker. */
         void join(Formation agreed);
 
-        /** Chooses the level of security, stores it, and returns it. */
-        SecurityLevel secure(boolean wasMember);
+        /** Stores the level of security, and returns it. */
+        SecurityLevel secure();
     }
 
     /** @param own reports this broker as {@link #starting} returned it */
@@ -67,12 +68,11 @@ final class Joining {
         Formation formation = storage.formation();
         boolean wasMember = formation != null;
         if (formation == null) {
-            checkMayJoin();
-            formation = seeds.ask(own, config, storage.newClusterId());
+            formation = seeds.ask(own, config, storage.newClusterId(), storage::hasInitMarker);
             // The formation is on disk before another broker receives it, and before a Raft group starts.
             storage.join(formation);
         }
-        Member self = own.self().formed(formation.requiring(storage.secure(wasMember)));
+        Member self = own.self().formed(formation.requiring(storage.secure()));
         own.introduce(self);
         PeerBook known = new PeerBook(self.peer(), formation, view::image, own.callers()::all);
         book = known;
@@ -80,16 +80,5 @@ final class Joining {
             new AddressSearch(self, known, seeds.peers(), seeds.executor(), seeds.clock()).begin();
         }
         return known;
-    }
-
-    private void checkMayJoin() {
-        if (own.self().hasData() && config.isJoinOnly()) {
-            throw Faults.failed(
-                    ErrorCode.INVALID_CONFIG,
-                    "cluster.join-only",
-                    "The data directory belongs to a standalone broker, which can only form a cluster, but"
-                            + " cluster.join-only is set. If the cluster already exists, start this broker with an"
-                            + " empty data directory. Otherwise remove the setting until the cluster has formed.");
-        }
     }
 }

@@ -5,6 +5,7 @@ import io.millrace.broker.cluster.Formation;
 import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.cluster.SecurityLevel;
 import io.millrace.broker.config.BrokerConfig;
+import io.millrace.broker.config.ContactHost;
 import io.millrace.broker.host.DataDirectory;
 import io.millrace.broker.tls.BrokerTls;
 import io.millrace.error.ErrorCode;
@@ -16,7 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The data directory and the certificate of a broker that is {@link Joining}. Used by the thread that starts the broker. */
-record JoiningStorage(Peer self, BrokerConfig config, DataDirectory directory, BrokerTls tls, Seeds seeds)
+record JoiningStorage(Peer self, BrokerConfig config, DataDirectory directory, BrokerTls tls)
         implements Joining.Storage {
     private static final Logger LOG = LoggerFactory.getLogger(JoiningStorage.class);
 
@@ -31,8 +32,14 @@ record JoiningStorage(Peer self, BrokerConfig config, DataDirectory directory, B
     }
 
     @Override
+    public boolean hasInitMarker() {
+        return directory.hasInitMarker();
+    }
+
+    @Override
     public void join(Formation agreed) {
         SecurityLevel level = config.tls().security().member(agreed.security());
+        config.tls().security().checkChosen(level, ContactHost.isLocal(config));
         if (level != SecurityLevel.OPEN && !tls.peers().isOn()) {
             throw Faults.failed(
                     ErrorCode.INVALID_CONFIG,
@@ -51,12 +58,8 @@ record JoiningStorage(Peer self, BrokerConfig config, DataDirectory directory, B
     }
 
     @Override
-    public SecurityLevel secure(boolean wasMember) {
-        SecurityChoice security = new SecurityChoice(config, directory);
-        if (wasMember) {
-            tls.require(security.afterAsking(tls.level(), seeds, tls.peers().isOn()));
-        }
-        security.store(tls.level());
+    public SecurityLevel secure() {
+        new SecurityChoice(config, directory).store(tls.level());
         return tls.level();
     }
 }

@@ -3,6 +3,7 @@ package io.millrace.broker.member;
 import io.millrace.broker.cluster.Address;
 import io.millrace.broker.cluster.Caller;
 import io.millrace.broker.cluster.Formation;
+import io.millrace.broker.cluster.Forming;
 import io.millrace.broker.cluster.FullDisks;
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.cluster.Member;
@@ -52,6 +53,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
@@ -116,7 +118,7 @@ public final class Membership implements AutoCloseable {
 
     /**
      * Gets this broker into its cluster, and blocks until it is a member. If the data directory is a member already, the
-     * seeds are asked only for their level of security, their release and addresses. The level of {@code certificate} is
+     * seeds are asked only for their release and addresses. The level of {@code certificate} is
      * final on return.
      *
      * @param view of the metadata, still empty
@@ -132,7 +134,7 @@ public final class Membership implements AutoCloseable {
             BrokerTls certificate,
             LongSupplier nanos,
             Executor executor,
-            Runnable onWait) {
+            Consumer<Forming.Decision.Wait> onWait) {
         PeerTls tls = certificate.peers();
         Member me = member(config, directory, certificate);
         PeerServer server = PeerServer.start(config.peers().host(), Joining.starting(me), tls, nanos, executor);
@@ -140,12 +142,13 @@ public final class Membership implements AutoCloseable {
         PeerClient peers = new PeerClient(server::self, joining::peer, tls, nanos);
         NettyPeerStreams streams = null;
         try {
-            Seeds seeds = new Seeds(peers, executor, nanos::getAsLong, onWait);
+            Seeds seeds = new Seeds(
+                    peers, executor, nanos::getAsLong, directory.root().toString(), onWait);
             GreetingListener greetings =
                     me.formed() == null ? greetings(config, directory, server.callers(), tls) : null;
             PeerBook book;
             try (greetings) {
-                book = joining.run(seeds, new JoiningStorage(me.peer(), config, directory, certificate, seeds));
+                book = joining.run(seeds, new JoiningStorage(me.peer(), config, directory, certificate));
             }
             ReleaseCheck releases =
                     new ReleaseCheck(me.peer().broker(), book, view::image, peers, executor, nanos::getAsLong);

@@ -9,28 +9,33 @@ import io.millrace.broker.host.DataDirectory;
 import io.millrace.broker.tls.OwnCertificate;
 import java.time.Instant;
 import java.util.Objects;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Chooses the level of security of a starting broker, and stores it in the data directory. The level follows from the
- * setting, the directory, and the levels of the seeds. Used by the thread that starts the broker.
+ * setting and the directory. Used by the thread that starts the broker.
  */
 public record SecurityChoice(BrokerConfig config, DataDirectory directory) {
-    private static final Logger LOG = LoggerFactory.getLogger(SecurityChoice.class);
-
     /**
      * Returns the level before any other broker is asked. A secured standalone broker creates its certificate if that is
      * missing.
+     *
+     * @throws io.millrace.broker.config.ConfigException as {@link Security#checkChosen}
      */
     public SecurityLevel initial(Instant now) {
         Security setting = config.tls().security();
         SecurityLevel known = directory.security();
+        boolean isLocal = ContactHost.isLocal(config);
         if (!config.peers().isStandalone()) {
             Formation formation = directory.formation();
-            return setting.member(formation == null ? SecurityLevel.OPEN : formation.security(), known);
+            SecurityLevel level = setting.member(formation == null ? SecurityLevel.OPEN : formation.security(), known);
+            // An empty broker learns its level when it forms or joins a cluster.
+            if (formation != null || directory.isStandalone()) {
+                setting.checkChosen(level, isLocal);
+            }
+            return level;
         }
-        SecurityLevel level = setting.standalone(known, !directory.hadShards(), ContactHost.isLocal(config));
+        SecurityLevel level = setting.standalone(known, !directory.hadShards(), isLocal);
+        setting.checkChosen(level, isLocal);
         if (level != SecurityLevel.OPEN) {
             if (known != level) {
                 directory.secure(level);
@@ -38,27 +43,6 @@ public record SecurityChoice(BrokerConfig config, DataDirectory directory) {
             OwnCertificate.createIfMissing(config, now);
         }
         return level;
-    }
-
-    /**
-     * Returns the level of a member that starts again. Its directory may be a backup from before the cluster was secured.
-     * So without a setting it takes the highest level of the seeds. Blocks, and fails, as {@link Seeds#level} does.
-     */
-    SecurityLevel afterAsking(SecurityLevel initial, Seeds seeds, boolean isCertified) {
-        if (config.tls().security() != Security.AUTO || initial == SecurityLevel.ALL) {
-            return initial;
-        }
-        Formation formation = Objects.requireNonNull(directory.formation());
-        SecurityLevel others = seeds.level(config.peers().seeds(), formation.clusterId(), isCertified);
-        // A broker without a certificate cannot be secured. Secured seeds refuse its question.
-        if (initial.includes(others) || !isCertified) {
-            return initial;
-        }
-        LOG.warn(
-                "The cluster was secured after this data directory was last used, so this broker is now secured"
-                        + " too. Set security to {} in its configuration.",
-                others == SecurityLevel.ALL ? "on" : "brokers");
-        return others;
     }
 
     /**

@@ -6,7 +6,6 @@ import io.millrace.broker.cluster.Formation;
 import io.millrace.broker.cluster.Forming;
 import io.millrace.broker.cluster.Member;
 import io.millrace.broker.cluster.Rejoining;
-import io.millrace.broker.cluster.SecurityLevel;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.leader.CallClock;
 import io.millrace.broker.peer.Discovery;
@@ -20,14 +19,24 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the seeds, in rounds, which cluster this broker belongs to, or how secured it is. If the seeds know no cluster, it
- * also queries the brokers that have called this one. Used once, by one thread.
+ * Asks the seeds, in rounds, which cluster this broker belongs to. If the seeds know no cluster, it also queries the
+ * brokers that have called this one. Used once, by one thread.
+ *
+ * @param dataDirectory for the command that creates a cluster
+ * @param onWait called after each round without a decision, with the text of the log
  */
-record Seeds(Discovery peers, Executor executor, CallClock clock, Runnable onWait) {
+record Seeds(
+        Discovery peers,
+        Executor executor,
+        CallClock clock,
+        String dataDirectory,
+        Consumer<Forming.Decision.Wait> onWait) {
     private static final Logger LOG = LoggerFactory.getLogger(Seeds.class);
     private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -43,7 +52,7 @@ record Seeds(Discovery peers, Executor executor, CallClock clock, Runnable onWai
      * @param server describes this broker, and knows its callers
      * @throws FaultException a refusal; CANCELLED where the thread is interrupted
      */
-    Formation ask(Introduction server, BrokerConfig.Peers config, UUID newCluster) {
+    Formation ask(Introduction server, BrokerConfig.Peers config, UUID newCluster, BooleanSupplier hasInitMarker) {
         String said = "";
         long saidNanos = clock.getAsLong();
         long listenedNanos = saidNanos + config.formDelay().toNanos();
@@ -52,8 +61,10 @@ record Seeds(Discovery peers, Executor executor, CallClock clock, Runnable onWai
             boolean hasListened = clock.getAsLong() - listenedNanos >= 0;
             Contacts contacts = new Contacts(askAll(config.contacts()));
             Rejoining rejoining = new Rejoining(server.self(), server.callers().all());
-            String objection = rejoining.objection(config.isJoinOnly(), hasListened);
-            Member self = server.self().withObjection(objection == null ? contacts.objection() : objection);
+            String objection = rejoining.objection(hasListened);
+            Member self = server.self()
+                    .withObjection(objection == null ? contacts.objection() : objection)
+                    .withInitMarker(hasInitMarker.getAsBoolean());
             server.introduce(self);
             Forming.Decision decision = Forming.decide(self, contacts.addMembersTo(askAll(self.seeds())), newCluster);
             if (decision instanceof Forming.Decision.Wait
@@ -69,7 +80,9 @@ record Seeds(Discovery peers, Executor executor, CallClock clock, Runnable onWai
                     pause();
                 }
                 throw refuse.fault().asException();
-            } else if (decision instanceof Forming.Decision.Wait wait) {
+            } else if (decision instanceof Forming.Decision.Wait undecided) {
+                Forming.Decision.Wait wait = withAdvice(undecided);
+                onWait.accept(wait);
                 long now = clock.getAsLong();
                 if (!wait.why().equals(said) || now - saidNanos >= SAY_AGAIN_NANOS) {
                     LOG.info("Broker {}: {}", self.peer().broker(), wait.why());
@@ -77,49 +90,19 @@ record Seeds(Discovery peers, Executor executor, CallClock clock, Runnable onWai
                     saidNanos = now;
                 }
             }
-            onWait.run();
             pause();
         }
     }
 
-    /**
-     * Returns the highest level of security among the seeds that answer.
-     *
-     * @param needsMajority whether to block, without a timeout, until a majority of the seeds answers in one round
-     * @throws FaultException INVALID_CONFIG: a seed requires a certificate, and this broker has none; CANCELLED
-     */
-    SecurityLevel level(List<Address> seeds, UUID cluster, boolean needsMajority) {
-        long sayNanos = clock.getAsLong() + SAY_AGAIN_NANOS;
-        while (true) {
-            SecurityLevel highest = SecurityLevel.OPEN;
-            int answered = 0;
-            for (Forming.Answer answer : askAll(seeds).values()) {
-                if (answer instanceof Forming.Answer.Refused refused
-                        && refused.fault().code() == ErrorCode.INVALID_CONFIG) {
-                    throw refused.fault().asException();
-                }
-                Formation theirs = answer instanceof Forming.Answer.Told told
-                        ? told.member().formed()
-                        : null;
-                if (theirs != null && theirs.clusterId().equals(cluster) && !highest.includes(theirs.security())) {
-                    highest = theirs.security();
-                }
-                answered += answer instanceof Forming.Answer.Silent ? 0 : 1;
-            }
-            if (!needsMajority || highest == SecurityLevel.ALL || 2 * answered > seeds.size()) {
-                return highest;
-            }
-            if (clock.getAsLong() - sayNanos >= 0) {
-                LOG.info(
-                        "Waiting for a majority of the seeds to report whether the cluster is secured ({} of {}"
-                                + " responded). Start them, or set security to on, brokers or off.",
-                        answered,
-                        seeds.size());
-                sayNanos = clock.getAsLong() + SAY_AGAIN_NANOS;
-            }
-            onWait.run();
-            pause();
-        }
+    private Forming.Decision.Wait withAdvice(Forming.Decision.Wait wait) {
+        return wait.needsInit()
+                ? new Forming.Decision.Wait(
+                        wait.why() + ". To create a new cluster, run on one seed: `millrace cluster init "
+                                + dataDirectory
+                                + "`. If the cluster already exists, start its other brokers instead, or add a running"
+                                + " one to cluster.seeds",
+                        true)
+                : wait;
     }
 
     private Map<Address, Forming.Answer> askAll(List<Address> seeds) {

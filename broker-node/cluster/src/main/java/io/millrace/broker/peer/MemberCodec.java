@@ -29,6 +29,7 @@ final class MemberCodec {
                 .setFormats(member.formats())
                 .setAutomaticShards(member.areShardsAutomatic())
                 .setHasData(member.hasData())
+                .setHasInitMarker(member.hasInitMarker())
                 .setSecurity(encode(member.security()));
         UUID wanted = member.wantedCluster();
         if (wanted != null) {
@@ -95,7 +96,8 @@ final class MemberCodec {
                 wire.hasFormed() ? decode(wire.getFormed()) : null,
                 wire.getHasData(),
                 wire.getObjection().isEmpty() ? null : wire.getObjection(),
-                wire.getAutomaticShards());
+                wire.getAutomaticShards(),
+                wire.getHasInitMarker());
     }
 
     private static io.millrace.internal.v1.SecurityLevel encode(@Nullable SecurityLevel level) {

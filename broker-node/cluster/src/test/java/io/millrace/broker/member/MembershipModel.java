@@ -27,8 +27,9 @@ import org.slf4j.LoggerFactory;
  * Forms a cluster of one or three seeds and three further brokers, while processes crash, lose their disks, get new
  * addresses, are cut off, and lose calls. It checks each {@link Invariant}.
  *
- * <p>The operator follows the manual. A majority of the voters keeps its disks. Once the cluster exists, a seed with an
- * empty disk gets {@code cluster.join-only}, unless a member can call it during the form delay.
+ * <p>The operator follows the manual. A majority of the voters keeps its disks. One seed is marked with
+ * {@code cluster init} until the cluster exists. Later an empty seed is marked only by mistake, and only if a member can
+ * call it during the form delay.
  */
 final class MembershipModel {
     private static final Duration FORM_DELAY = Duration.ofSeconds(3);
@@ -42,6 +43,7 @@ final class MembershipModel {
     final SimulatedNetwork network;
     private final List<Machine> machines = new ArrayList<>();
     private final List<Machine> seeds;
+    private final Machine firstMarked;
     private final Map<Integer, ModelBroker> running = new TreeMap<>();
     private @Nullable ModelRaft raft;
     private int incarnations;
@@ -71,6 +73,7 @@ final class MembershipModel {
         int seedCount = simulation.chance(50) ? 1 : 3;
         IntStream.rangeClosed(1, seedCount + 3).forEach(id -> machines.add(new Machine(id)));
         seeds = List.copyOf(machines.subList(0, seedCount));
+        firstMarked = simulation.oneOf(seeds);
     }
 
     /** Returns the first violation with the trace that led to it, or an empty text. */
@@ -150,16 +153,19 @@ final class MembershipModel {
         boolean willBeCalled = seeds.contains(machine)
                 && !machine.hasMoved
                 && running().stream().anyMatch(ModelBroker::isGreeting);
-        boolean isJoinOnly = mayFormAgain && (!willBeCalled || simulation.chance(20));
+        boolean isMistaken = mayFormAgain && willBeCalled && simulation.chance(50);
+        machine.disk.isMarked = isMistaken || (!hasCluster && machine == firstMarked);
         List<Address> addresses =
                 listed.stream().map(seed -> seed.peer().address()).toList();
-        simulation.log("starting", machine.peer(), "with the seeds", addresses, isJoinOnly ? "and join-only" : "");
+        simulation.log(
+                "starting", machine.peer(), "with the seeds", addresses, machine.disk.isMarked ? "and a marker" : "");
         int port = machine.port;
         BrokerConfig.Peers config =
-                new BrokerConfig.Peers(addresses, List.of(), isJoinOnly, FORM_DELAY, "host", "", port, port, port);
+                new BrokerConfig.Peers(addresses, List.of(), FORM_DELAY, "host", "", port, port, port);
         running.put(machine.id, new ModelBroker(this, machine.peer(), machine.disk, config));
-        if (mayFormAgain && !isJoinOnly) {
+        if (isMistaken) {
             simulation.run(FORM_DELAY.toNanos());
+            machine.disk.isMarked = false;
         }
     }
 

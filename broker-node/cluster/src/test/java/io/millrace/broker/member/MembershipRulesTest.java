@@ -17,7 +17,7 @@ final class MembershipRulesTest {
 
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
-            join-only | ONE_CLUSTER | Seeds | config.isJoinOnly() | false
+            the marker | ONE_CLUSTER | Seeds | hasInitMarker.getAsBoolean() | true
             the form delay | ONE_CLUSTER | Seeds | config.formDelay().toNanos() | 0
             a cluster is stored first | STORED | Joining | storage.join(formation); | ;
             callers lead to the cluster | COMPLETE | Seeds | decision = rejoining.decide(askAll(rejoining.addresses())); | ;

@@ -82,7 +82,7 @@ final class ModelBroker implements Introduction {
     private void start() {
         pause(simulation.between(1, 500 * MILLIS));
         try {
-            book = joining.run(new Seeds(calls, node.pool(), node, () -> {}), disk);
+            book = joining.run(new Seeds(calls, node.pool(), node, "data", wait -> {}), disk);
         } catch (FaultException e) {
             refused(e.fault());
             return;

@@ -14,6 +14,8 @@ final class ModelDisk implements Joining.Storage {
     /** The last image that this directory has received as a replica of the metadata. */
     ClusterImage replica = ClusterImage.EMPTY;
 
+    boolean isMarked;
+
     private final Consumer<Formation> onJoin;
     private @Nullable Formation formation;
 
@@ -33,13 +35,19 @@ final class ModelDisk implements Joining.Storage {
     }
 
     @Override
+    public boolean hasInitMarker() {
+        return isMarked;
+    }
+
+    @Override
     public void join(Formation agreed) {
+        isMarked = false;
         formation = agreed;
         onJoin.accept(agreed);
     }
 
     @Override
-    public SecurityLevel secure(boolean wasMember) {
+    public SecurityLevel secure() {
         return SecurityLevel.OPEN;
     }
 }

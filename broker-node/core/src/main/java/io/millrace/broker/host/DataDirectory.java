@@ -4,6 +4,7 @@ import io.millrace.broker.cluster.Formation;
 import io.millrace.broker.cluster.SecurityLevel;
 import io.millrace.broker.cluster.SteadyClock;
 import io.millrace.common.Directories;
+import io.millrace.common.InitMarker;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.output.AtomicFile;
@@ -545,6 +546,11 @@ public final class DataDirectory implements AutoCloseable {
         return hadShards;
     }
 
+    /** Returns whether {@code cluster init} has marked the directory. */
+    public boolean hasInitMarker() {
+        return new InitMarker(root).exists();
+    }
+
     /**
      * Records permanently which cluster this broker is a member of; forced on return. Faults: DIRECTORY_NOT_WRITABLE.
      */
@@ -554,6 +560,7 @@ public final class DataDirectory implements AutoCloseable {
         }
         try {
             AtomicFile.replace(root.resolve(FORMATION_FILE), FormationText.of(joined));
+            new InitMarker(root).delete();
         } catch (IOException e) {
             throw Faults.failed(
                     ErrorCode.DIRECTORY_NOT_WRITABLE,

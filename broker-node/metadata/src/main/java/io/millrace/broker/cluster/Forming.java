@@ -24,10 +24,12 @@ import org.jspecify.annotations.Nullable;
  * the deciding broker makes none once one is stored. If that broker loses its disk later, it finds that the other
  * brokers are members of a cluster, and joins them.
  *
- * <p>That all seeds are new does not prove that no cluster exists: other brokers may have its data. So no cluster is
- * formed while one of its voters objects; see {@link Rejoining} and {@link Contacts}.
+ * <p>That all seeds are new does not prove that no cluster exists: they may have lost their disks. So a cluster is formed
+ * only if the operator has marked a seed with {@code cluster init}, and none of its voters objects; see {@link Rejoining}
+ * and {@link Contacts}.
  *
- * <p>If one seed has the data of a standalone broker, that seed decides instead. It is the only voter, and the others join.
+ * <p>If one seed has the data of a standalone broker, that seed decides instead, and needs no marker. It is the only
+ * voter, and the others join.
  */
 public final class Forming {
     /** Permitted numbers of voters of a new cluster. */
@@ -48,8 +50,17 @@ public final class Forming {
 
     /** The next step. */
     public sealed interface Decision {
-        /** Ask again after a pause. {@code why}: for the log. */
-        record Wait(String why) implements Decision {}
+        /**
+         * Ask again after a pause.
+         *
+         * @param why for the log
+         * @param needsInit whether no seed that has responded is marked, so that a new cluster waits for the operator
+         */
+        record Wait(String why, boolean needsInit) implements Decision {
+            public Wait(String why) {
+                this(why, false);
+            }
+        }
 
         /** Store the formation on disk, then start as one of its voters. */
         record Form(Formation formation) implements Decision {}
@@ -97,11 +108,17 @@ public final class Forming {
             }
         }
         if (!silent.isEmpty()) {
-            return new Decision.Wait("waiting for seeds "
-                    + silent.stream().map(Address::toString).sorted().collect(Collectors.joining(", ")) + " ("
-                    + told.size() + " of " + answers.size() + " responded)");
+            return new Decision.Wait(
+                    "waiting for seeds "
+                            + silent.stream().map(Address::toString).sorted().collect(Collectors.joining(", ")) + " ("
+                            + told.size() + " of " + answers.size() + " responded)",
+                    needsInit(told));
         }
         return allNew(self, told, newCluster);
+    }
+
+    private static boolean needsInit(Map<Address, Member> told) {
+        return told.values().stream().noneMatch(member -> member.hasInitMarker() || member.hasData());
     }
 
     /** Returns how a broker enters a cluster that another one has formed. */
@@ -182,6 +199,9 @@ public final class Forming {
                 return new Decision.Wait(
                         "not forming a cluster while broker " + founder.peer().broker() + " " + founder.objection());
             }
+        }
+        if (needsInit(told)) {
+            return new Decision.Wait("all seeds have empty data directories", true);
         }
         if (!SIZES.contains(told.size())) {
             return new Decision.Refuse(Fault.of(

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  *     describe that data
  * @param objection why it does not agree to form a cluster, as a phrase that follows its name, or null if it agrees
  * @param areShardsAutomatic whether {@code dataShards} follows from its machine, and not from a setting
+ * @param hasInitMarker whether {@code cluster init} has marked its data directory
  */
 public record Member(
         Peer peer,
@@ -28,7 +29,8 @@ public record Member(
         @Nullable Formation formed,
         boolean hasData,
         @Nullable String objection,
-        boolean areShardsAutomatic) {
+        boolean areShardsAutomatic,
+        boolean hasInitMarker) {
     public Member {
         seeds = List.copyOf(seeds);
     }
@@ -43,16 +45,52 @@ public record Member(
             @Nullable SecurityLevel security,
             @Nullable Formation formed,
             boolean hasData) {
-        this(peer, wantedCluster, seeds, dataShards, formats, security, formed, hasData, null, false);
+        this(peer, wantedCluster, seeds, dataShards, formats, security, formed, hasData, null, false, false);
     }
 
     public Member withObjection(@Nullable String next) {
         return new Member(
-                peer, wantedCluster, seeds, dataShards, formats, security, formed, hasData, next, areShardsAutomatic);
+                peer,
+                wantedCluster,
+                seeds,
+                dataShards,
+                formats,
+                security,
+                formed,
+                hasData,
+                next,
+                areShardsAutomatic,
+                hasInitMarker);
     }
 
     public Member withAutomaticShards(boolean next) {
-        return new Member(peer, wantedCluster, seeds, dataShards, formats, security, formed, hasData, objection, next);
+        return new Member(
+                peer,
+                wantedCluster,
+                seeds,
+                dataShards,
+                formats,
+                security,
+                formed,
+                hasData,
+                objection,
+                next,
+                hasInitMarker);
+    }
+
+    public Member withInitMarker(boolean next) {
+        return new Member(
+                peer,
+                wantedCluster,
+                seeds,
+                dataShards,
+                formats,
+                security,
+                formed,
+                hasData,
+                objection,
+                areShardsAutomatic,
+                next);
     }
 
     public Member formed(Formation formation) {

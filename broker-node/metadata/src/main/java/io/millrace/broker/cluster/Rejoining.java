@@ -37,13 +37,9 @@ public record Rejoining(Member self, List<Caller> callers) {
      *
      * @param hasListened whether the members of a former cluster have had time to call
      */
-    public @Nullable String objection(boolean isJoinOnly, boolean hasListened) {
+    public @Nullable String objection(boolean hasListened) {
         if (!callers.isEmpty()) {
             return "was called by members of cluster " + callers.get(0).cluster();
-        }
-        if (isJoinOnly) {
-            return "has cluster.join-only set, and no member of a cluster has responded or called. Start the other"
-                    + " brokers, or add a running one to cluster.seeds. To create a new cluster, remove the setting";
         }
         return hasListened
                 ? null

@@ -261,14 +261,12 @@ public record BrokerConfig(
      *
      * @param seeds empty: the broker is standalone, and the other values have no effect
      * @param contacts further brokers that may know of an existing cluster
-     * @param isJoinOnly whether the broker must never form a cluster
      * @param formDelay how long the broker listens for members of an existing cluster before it agrees to form one
      * @param advertisedHost empty: derived from {@code host}
      */
     public record Peers(
             List<Address> seeds,
             List<Address> contacts,
-            boolean isJoinOnly,
             Duration formDelay,
             String host,
             String advertisedHost,
@@ -288,10 +286,6 @@ public record BrokerConfig(
             if (!contacts.isEmpty() && seeds.isEmpty()) {
                 throw Settings.CONTACTS.refused(
                         "is set, but cluster.seeds is empty. Set cluster.seeds, or remove the setting for a standalone broker");
-            }
-            if (isJoinOnly && seeds.isEmpty()) {
-                throw Settings.JOIN_ONLY.refused(
-                        "is true, but cluster.seeds is empty. Set cluster.seeds, or remove the setting for a standalone broker");
             }
         }
 

@@ -157,6 +157,14 @@ public final class ConfigLoader {
     }
 
     private static ConfigException unknown(String key, String origin, Iterable<String> known) {
+        if (key.equals("cluster.join-only") || key.equals("MILLRACE_CLUSTER_JOIN_ONLY")) {
+            return new ConfigException(
+                    ErrorCode.UNKNOWN_CONFIG,
+                    "The setting '" + key + "' (" + origin
+                            + ") no longer exists, because empty seeds form a cluster only"
+                            + " after `millrace cluster init`. Remove it here, and from each other broker before you"
+                            + " upgrade that one.");
+        }
         Optional<String> suggestion = Spelling.closest(key, known);
         return new ConfigException(
                 ErrorCode.UNKNOWN_CONFIG,
@@ -425,7 +433,6 @@ public final class ConfigLoader {
         return new BrokerConfig.Peers(
                 addresses(Settings.SEEDS),
                 addresses(Settings.CONTACTS),
-                value(Settings.JOIN_ONLY),
                 value(Settings.FORM_DELAY),
                 host.isEmpty() ? value(Settings.LISTEN_HOST) : host,
                 value(Settings.CLUSTER_ADVERTISED_HOST),

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The setting {@code security}. Only this class decides what it means for a broker. */
 public enum Security {
-    /** A new broker is secured if other machines reach it. An existing one stays what it is. */
+    /** A new broker is secured if other machines reach it. An existing one stays what it is; see {@link #checkChosen}. */
     AUTO,
     ON,
     /** Prepares {@link #ON}: other brokers need certificates, and clients may log in, but need not. */
@@ -68,6 +68,24 @@ public enum Security {
         return setting.key().equals(Settings.SECURITY.key())
                 ? Settings.SECURITY.shown(Settings.SECURITY.print(this), setting.source())
                 : setting;
+    }
+
+    /**
+     * Checks that a broker serves other machines without logins only if the operator has chosen that. The broker does not
+     * secure existing data by itself, because that would lock out the running clients.
+     *
+     * @param level what the broker would require
+     * @param isLocal whether only its own machine reaches it
+     * @throws ConfigException if the setting is {@link #AUTO}, and other machines would need no login
+     */
+    public void checkChosen(SecurityLevel level, boolean isLocal) {
+        if (this == AUTO && !isLocal && level != SecurityLevel.ALL) {
+            throw Settings.SECURITY.refused("is auto, but other machines can reach this broker, and its data or its"
+                    + " cluster does not require logins. To keep full access for every client, set `security: "
+                    + (level == SecurityLevel.OPEN ? "off" : "brokers")
+                    + "`, also on each other broker before you restart or upgrade that one. To require logins, set"
+                    + " `security: on`; a cluster first needs the steps in docs/operate/security.md");
+        }
     }
 
     /**

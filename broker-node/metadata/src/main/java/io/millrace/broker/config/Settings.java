@@ -64,19 +64,13 @@ public final class Settings {
     public static final Setting<String> SEEDS = Setting.text(
             "cluster.seeds",
             "",
-            "Comma-separated list of seed brokers, as host:port. Use each broker's cluster.port. To create a cluster, list all 1, 3 or 5 initial brokers, and use the same list on each. To join an existing cluster, list some of its running brokers. If empty, the broker is standalone.");
+            "Comma-separated list of seed brokers, as host:port. Use each broker's cluster.port. To create a cluster, list all 1, 3 or 5 initial brokers, use the same list on each, and run `millrace cluster init` on one. To join an existing cluster, list some of its running brokers. If empty, the broker is standalone.");
     public static final Setting<String> CONTACTS = Setting.text(
             "cluster.contacts",
             "",
             "Comma-separated list of the brokers that are not seeds, as host:port. A broker with an empty data directory"
                     + " joins the cluster of any of them, and forms a new cluster only after all have responded that they are"
                     + " in none. Requires cluster.seeds.");
-    public static final Setting<Boolean> JOIN_ONLY = Setting.bool(
-            "cluster.join-only",
-            "false",
-            "If true, a broker with an empty data directory never forms a cluster, but waits until it can join one. Set"
-                    + " it on all brokers once the cluster runs, so that seeds that lose their disks cannot form a second"
-                    + " cluster. Requires cluster.seeds.");
     public static final Setting<Duration> FORM_DELAY = Setting.duration(
             "cluster.form-delay",
             Duration.ZERO,
@@ -414,7 +408,8 @@ public final class Settings {
                     + " any client that can reach it has full access. brokers: an intermediate step for securing a"
                     + " running cluster; brokers need certificates, and authentication is optional for clients. auto:"
                     + " a new broker is secured if it is reachable from other machines, an existing broker keeps its"
-                    + " mode, and a broker that joins a cluster adopts the mode of the cluster.");
+                    + " mode, and a broker that joins a cluster adopts the mode of the cluster. With auto, a"
+                    + " broker refuses to start if other machines could use it without a login.");
     public static final Setting<String> TLS_CERTIFICATE = Setting.text(
             "tls.certificate",
             "tls/broker.pem",
@@ -656,7 +651,6 @@ public final class Settings {
             LEADER_RACKS,
             SEEDS,
             CONTACTS,
-            JOIN_ONLY,
             FORM_DELAY,
             CLUSTER_HOST,
             CLUSTER_ADVERTISED_HOST,

@@ -43,7 +43,8 @@ final class FormingTest {
     }
 
     private static Member fresh(int broker, int seeds) {
-        return new Member(peer(broker, 100 + broker), null, seeds(seeds), 2, FORMATS, SecurityLevel.OPEN, null, false);
+        return new Member(peer(broker, 100 + broker), null, seeds(seeds), 2, FORMATS, SecurityLevel.OPEN, null, false)
+                .withInitMarker(true);
     }
 
     private static Member standalone(int broker) {
@@ -63,6 +64,20 @@ final class FormingTest {
     }
 
     @Test
+    void emptySeedsFormAClusterOnlyIfOneOfThemIsMarked() {
+        Member first = fresh(1, 3).withInitMarker(false);
+        Member second = fresh(2, 3).withInitMarker(false);
+        Member third = fresh(3, 3).withInitMarker(false);
+
+        assertThat(Forming.decide(first, told(first, second, third), CLUSTER))
+                .isEqualTo(new Decision.Wait("all seeds have empty data directories", true));
+        assertThat(Forming.decide(first, told(first, second, third.withInitMarker(true)), CLUSTER))
+                .isInstanceOf(Decision.Form.class);
+        assertThat(Forming.decide(standalone(2), told(first, standalone(2), third), OTHER))
+                .isInstanceOf(Decision.Form.class);
+    }
+
+    @Test
     void theSmallestMachineDecidesTheNumberOfShards() {
         assertThat(shards(sized(1, 8, true), sized(2, 2, true), sized(3, 4, true)))
                 .isEqualTo(6);
@@ -78,6 +93,7 @@ final class FormingTest {
 
     private static Member sized(int broker, int shards, boolean isAutomatic) {
         return new Member(peer(broker, 100 + broker), null, seeds(3), shards, FORMATS, SecurityLevel.OPEN, null, false)
+                .withInitMarker(true)
                 .withAutomaticShards(isAutomatic);
     }
 
@@ -160,10 +176,10 @@ final class FormingTest {
 
     @Test
     void anObjectionDoesNotPreventJoining() {
-        Member joinOnly = fresh(1, 3).withObjection("only joins");
-        Decision decision = Forming.decide(standalone(2), told(joinOnly, standalone(2), fresh(3, 3)), OTHER);
+        Member objecting = fresh(1, 3).withObjection("is listening");
+        Decision decision = Forming.decide(standalone(2), told(objecting, standalone(2), fresh(3, 3)), OTHER);
         Formation formation = ((Decision.Form) decision).formation();
-        assertThat(Forming.decide(joinOnly, told(joinOnly, standalone(2).formed(formation)), CLUSTER))
+        assertThat(Forming.decide(objecting, told(objecting, standalone(2).formed(formation)), CLUSTER))
                 .isEqualTo(new Decision.Join(formation));
     }
 
@@ -177,7 +193,8 @@ final class FormingTest {
 
     @Test
     void otherListsOfSeedsAreWaitedOutAloud() {
-        Member odd = new Member(peer(3, 103), null, seeds(2), 2, FORMATS, SecurityLevel.OPEN, null, false);
+        Member odd = new Member(peer(3, 103), null, seeds(2), 2, FORMATS, SecurityLevel.OPEN, null, false)
+                .withInitMarker(true);
         Map<Address, Answer> answers = told(fresh(1, 3), fresh(2, 3), odd);
         assertThat(waits(Forming.decide(fresh(1, 3), answers, CLUSTER)))
                 .contains("host-3:7072 has a different seed list");
@@ -195,7 +212,8 @@ final class FormingTest {
         Map<Address, Answer> answers = told(fresh(1, 3).formed(formation), fresh(2, 3));
         answers.put(address(3), new Answer.Silent("dead"));
         assertThat(Forming.decide(fresh(2, 3), answers, OTHER)).isEqualTo(new Decision.Form(formation));
-        Member lostItsDisk = new Member(peer(2, 555), null, seeds(3), 2, FORMATS, SecurityLevel.OPEN, null, false);
+        Member lostItsDisk = new Member(peer(2, 555), null, seeds(3), 2, FORMATS, SecurityLevel.OPEN, null, false)
+                .withInitMarker(true);
         Map<Address, Answer> seen = told(fresh(1, 3).formed(formation), lostItsDisk);
         assertThat(Forming.decide(lostItsDisk, seen, OTHER)).isEqualTo(new Decision.Join(formation));
         assertThat(Forming.decide(fresh(4, 3), told(fresh(3, 3).formed(formation)), OTHER))
@@ -227,11 +245,13 @@ final class FormingTest {
     }
 
     private static Member knowing(int broker, int formats) {
-        return new Member(peer(broker, 100 + broker), null, seeds(3), 2, formats, SecurityLevel.OPEN, null, false);
+        return new Member(peer(broker, 100 + broker), null, seeds(3), 2, formats, SecurityLevel.OPEN, null, false)
+                .withInitMarker(true);
     }
 
     private static Member wanting(int broker, @Nullable SecurityLevel level) {
-        return new Member(peer(broker, 100 + broker), null, seeds(3), 2, FORMATS, level, null, false);
+        return new Member(peer(broker, 100 + broker), null, seeds(3), 2, FORMATS, level, null, false)
+                .withInitMarker(true);
     }
 
     private static Decision decision(@Nullable SecurityLevel third) {
@@ -252,7 +272,8 @@ final class FormingTest {
 
     @Test
     void aConfiguredClusterIdCounts() {
-        Member wants = new Member(peer(2, 102), OTHER, seeds(3), 2, FORMATS, SecurityLevel.OPEN, null, false);
+        Member wants = new Member(peer(2, 102), OTHER, seeds(3), 2, FORMATS, SecurityLevel.OPEN, null, false)
+                .withInitMarker(true);
         Decision decision = Forming.decide(fresh(1, 3), told(fresh(1, 3), wants, fresh(3, 3)), CLUSTER);
         assertThat(((Decision.Form) decision).formation().clusterId()).isEqualTo(OTHER);
         Formation formation = new Formation(
@@ -279,7 +300,8 @@ final class FormingTest {
         Map<Address, Answer> answers = allNew(3);
         answers.put(
                 address(3),
-                new Answer.Told(new Member(peer(2, 999), null, seeds(3), 2, FORMATS, SecurityLevel.OPEN, null, false)));
+                new Answer.Told(new Member(peer(2, 999), null, seeds(3), 2, FORMATS, SecurityLevel.OPEN, null, false)
+                        .withInitMarker(true)));
         assertThat(refuses(Forming.decide(fresh(1, 3), answers, CLUSTER)).code())
                 .isEqualTo(ErrorCode.BROKER_ID_IN_USE);
         assertThat(refuses(Forming.decide(fresh(2, 3), answers, CLUSTER)).code())
@@ -307,7 +329,8 @@ final class FormingTest {
         }
 
         private Member member() {
-            return new Member(peer(id, incarnation), null, seeds(3), 1, FORMATS, SecurityLevel.OPEN, written, false);
+            return new Member(peer(id, incarnation), null, seeds(3), 1, FORMATS, SecurityLevel.OPEN, written, false)
+                    .withInitMarker(true);
         }
     }
 

@@ -61,11 +61,9 @@ final class RejoiningTest {
 
     @Test
     void aSeedAgreesToFormOnlyAfterListeningInVain() {
-        assertThat(called(EMPTY).objection(false, false)).contains("cluster.form-delay");
-        assertThat(called(EMPTY).objection(false, true)).isNull();
-        assertThat(called(EMPTY).objection(true, true)).contains("cluster.join-only");
-        assertThat(called(EMPTY, Caller.named(FORMER, 2)).objection(false, true))
-                .contains(FORMER.toString());
+        assertThat(called(EMPTY).objection(false)).contains("cluster.form-delay");
+        assertThat(called(EMPTY).objection(true)).isNull();
+        assertThat(called(EMPTY, Caller.named(FORMER, 2)).objection(true)).contains(FORMER.toString());
     }
 
     @Test
@@ -102,7 +100,7 @@ final class RejoiningTest {
     @Test
     void aCallForAnotherAddressPreventsFormingButIsNotFollowed() {
         Rejoining stray = called(EMPTY, new Caller(OTHER, 2, address(2), address(9), false));
-        assertThat(stray.objection(false, true)).isNotNull();
+        assertThat(stray.objection(true)).isNotNull();
         assertThat(stray.addresses()).isEmpty();
         assertThat(stray.decide(answerOf(2, OTHER))).isInstanceOf(Decision.Wait.class);
         assertThat(called(EMPTY, new Caller(FORMER, 2, address(2), new Address("seed", 7072), false))
@@ -127,7 +125,7 @@ final class RejoiningTest {
         assertThat(waits(called(EMPTY, both).decide(answerOf(2, FORMER)))).contains("Set cluster.id");
         assertThat(called(seed(FORMER, SecurityLevel.OPEN, false), both).decide(answerOf(2, FORMER)))
                 .isEqualTo(new Decision.Join(formation(FORMER)));
-        assertThat(called(seed(new UUID(9, 9), SecurityLevel.OPEN, false), both).objection(false, true))
+        assertThat(called(seed(new UUID(9, 9), SecurityLevel.OPEN, false), both).objection(true))
                 .isNull();
     }
 

@@ -33,7 +33,7 @@ final class ConfigLoaderTest {
                         7071,
                         new BrokerConfig.Cluster(null, 1, "", List.of()),
                         new BrokerConfig.Peers(
-                                List.of(), List.of(), false, Duration.ofSeconds(3), "127.0.0.1", "", 7072, 7073, 7074),
+                                List.of(), List.of(), Duration.ofSeconds(3), "127.0.0.1", "", 7072, 7073, 7074),
                         new BrokerConfig.Copies(
                                 Duration.ofSeconds(15), false, 200_000, 2L << 30, 64L << 20, Duration.ofMinutes(5), 80),
                         new BrokerConfig.Storage(
@@ -140,9 +140,11 @@ final class ConfigLoaderTest {
     }
 
     @Test
-    void joinOnlyNeedsSeeds() {
-        assertThatThrownBy(() -> loader().set("cluster.join-only=true").load())
-                .hasMessageContainingAll("cluster.join-only", "cluster.seeds is empty");
+    void theRemovedJoinOnlySettingIsExplained() {
+        assertThatThrownBy(() -> loader().set("cluster.join-only=true"))
+                .hasMessageContainingAll("no longer exists", "millrace cluster init", "each other broker");
+        assertThatThrownBy(() -> loader().environment(Map.of("MILLRACE_CLUSTER_JOIN_ONLY", "true")))
+                .hasMessageContaining("no longer exists");
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.millrace.broker.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import io.millrace.broker.cluster.SecurityLevel;
 import org.junit.jupiter.api.Test;
@@ -57,6 +58,19 @@ class SecurityTest {
     })
     void aMemberThatStartsAgain(Security setting, SecurityLevel cluster, SecurityLevel known, SecurityLevel expected) {
         assertThat(setting.member(cluster, known)).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"OPEN, off", "BROKERS, brokers"})
+    void onlyAnExplicitSettingServesOtherMachinesWithoutLogins(SecurityLevel level, String setting) {
+        assertThatExceptionOfType(ConfigException.class)
+                .isThrownBy(() -> Security.AUTO.checkChosen(level, false))
+                .withMessageContainingAll("security: " + setting, "security: on", "each other broker");
+        assertThatNoException().isThrownBy(() -> {
+            Security.AUTO.checkChosen(level, true);
+            Security.AUTO.checkChosen(SecurityLevel.ALL, false);
+            (level == SecurityLevel.OPEN ? Security.OFF : Security.BROKERS).checkChosen(level, false);
+        });
     }
 
     @Test

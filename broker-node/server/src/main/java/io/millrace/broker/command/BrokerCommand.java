@@ -124,7 +124,8 @@ public final class BrokerCommand implements Callable<Integer> {
             paramLabel = "auto|on|brokers|off",
             description =
                     "Whether clients must use TLS and authenticate. By default, a new broker requires both if it is"
-                            + " reachable from other machines (setting security).")
+                            + " reachable from other machines, and a reachable broker without them needs an explicit choice"
+                            + " (setting security).")
     private @Nullable String security;
 
     @Option(

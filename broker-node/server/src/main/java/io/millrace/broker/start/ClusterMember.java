@@ -1,6 +1,7 @@
 package io.millrace.broker.start;
 
 import io.millrace.broker.balance.ShardCount;
+import io.millrace.broker.cluster.Forming;
 import io.millrace.broker.cluster.FullDisks;
 import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.cluster.WallClocks;
@@ -96,10 +97,8 @@ final class ClusterMember implements ClusterRole {
                         host.tls(),
                         host.nanos(),
                         calls,
-                        () -> host.startReport()
-                                .waitsFor(() -> Stream.concat(
-                                                config.peers().seeds().stream(), config.peers().contacts().stream())
-                                        .toList())));
+                        wait -> waitsForSeeds(host, wait)));
+        host.readiness().by(host.opening()::state);
         host.startReport().waitsFor(List::of);
         Fencing fencing = new Fencing(membership, directory.recovery());
         fencing.check();
@@ -125,6 +124,18 @@ final class ClusterMember implements ClusterRole {
         membership.opened(shards);
         fencing.query(calls); // only now does the broker know the members that are no seeds
         return new ClusterMember(host, membership, fencing, opening.own(shards, copies::state), copies);
+    }
+
+    private static void waitsForSeeds(Host host, Forming.Decision.Wait wait) {
+        host.readiness().by(() -> new Readiness.State(0, 0, 0, List.of(wait.why())));
+        BrokerConfig.Peers peers = host.config().peers();
+        if (wait.needsInit()) {
+            host.startReport().waitsForOperator();
+        } else {
+            host.startReport()
+                    .waitsFor(() -> Stream.concat(peers.seeds().stream(), peers.contacts().stream())
+                            .toList());
+        }
     }
 
     @Override

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides when a start is complete for the service manager: when the broker serves and has caught up, so that the next
  * one may be restarted. It is also complete if the broker waits while another is not running, because the operator may
- * start that one only afterwards. A broker that runs but rejects this one does not count.
+ * start that one only afterwards. A broker that runs but rejects this one does not count. For the same reason it
+ * is complete if the broker waits for {@code cluster init}.
  *
  * <p>Thread safe, but only one thread at a time calls {@link #report}.
  */
@@ -30,6 +31,7 @@ public final class StartReport {
     private final LongSupplier nanos;
     private volatile Supplier<List<Address>> awaited = List::of;
     private volatile @Nullable Supplier<List<String>> unreadyReasons;
+    private volatile boolean isOperatorAwaited;
     private long sinceNanos;
     private List<String> sent = List.of();
 
@@ -44,6 +46,13 @@ public final class StartReport {
     /** Sets the brokers that the start waits for. There are none during a step that depends on this broker alone. */
     void waitsFor(Supplier<List<Address>> brokers) {
         awaited = brokers;
+        isOperatorAwaited = false;
+    }
+
+    /** Records that the start waits for a command of the operator, which the progress names. */
+    void waitsForOperator() {
+        awaited = List::of;
+        isOperatorAwaited = true;
     }
 
     /** Records that all steps of the start have succeeded. */
@@ -61,9 +70,8 @@ public final class StartReport {
         List<String> reasons = (started == null ? progress : started).get();
         boolean isReady = started != null && reasons.isEmpty();
         String status = "STATUS=" + (isReady ? "Started" : "Starting" + detail(reasons));
-        List<String> state = isReady || sent.contains("READY=1") || waitsForStoppedBroker()
-                ? List.of("READY=1", status)
-                : List.of(status);
+        List<String> state =
+                isReady || sent.contains("READY=1") || isBlocked() ? List.of("READY=1", status) : List.of(status);
         if (!state.equals(sent)) {
             manager.accept(state);
             sent = state;
@@ -79,13 +87,15 @@ public final class StartReport {
         return reasons.isEmpty() ? "" : ": " + reasons.get(0).replace('\n', ' ');
     }
 
-    private boolean waitsForStoppedBroker() {
+    /** Returns whether the start has waited for some time, and needs the operator or a broker that is stopped. */
+    private boolean isBlocked() {
         List<Address> brokers = awaited.get();
-        if (!brokers.isEmpty() && nanos.getAsLong() - sinceNanos < PATIENCE.toNanos()) {
+        boolean needsOperator = isOperatorAwaited;
+        if ((needsOperator || !brokers.isEmpty()) && nanos.getAsLong() - sinceNanos < PATIENCE.toNanos()) {
             return false;
         }
         sinceNanos = nanos.getAsLong();
-        return !brokers.stream().allMatch(isRunning);
+        return needsOperator || !brokers.stream().allMatch(isRunning);
     }
 
     static boolean acceptsConnections(Address address) {

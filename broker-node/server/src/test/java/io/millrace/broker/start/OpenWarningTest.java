@@ -36,8 +36,10 @@ class OpenWarningTest {
     @Test
     void repeatsItWhereTheConfigurationKeepsTheBrokerOpen() {
         assertThat(warning("0.0.0.0", "off", SecurityLevel.OPEN).isRepeated()).isTrue();
-        assertThat(warning("0.0.0.0", "auto", SecurityLevel.OPEN).isNecessary()).isTrue();
-        assertThat(warning("0.0.0.0", "auto", SecurityLevel.OPEN).isRepeated()).isFalse();
+        assertThat(warning("0.0.0.0", "brokers", SecurityLevel.BROKERS).isNecessary())
+                .isTrue();
+        assertThat(warning("0.0.0.0", "brokers", SecurityLevel.BROKERS).isRepeated())
+                .isFalse();
     }
 
     @Test

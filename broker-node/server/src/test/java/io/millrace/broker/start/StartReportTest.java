@@ -48,6 +48,16 @@ class StartReportTest {
     }
 
     @Test
+    void waitsOnlyBrieflyForTheOperator() {
+        report.waitsForOperator();
+        report.report(sent::addAll);
+        assertThat(sent).doesNotContain("READY=1");
+
+        assertThat(reportLater()).isFalse();
+        assertThat(sent).contains("READY=1");
+    }
+
+    @Test
     void reportsNoSuccessIfRunningBrokersRejectThisOne() {
         report.waitsFor(() -> List.of(RUNNING));
         reportLater();
