@@ -20,10 +20,8 @@ import picocli.CommandLine.Command;
 final class ClusterFinalizeCommand extends ClientCommand {
     @Override
     protected ExitCode run(MillraceClient client) {
-        ClusterDescription cluster = client.admin().describeCluster();
-        int before = cluster.formats();
+        int before = client.admin().describeCluster().formats();
         int now = client.admin().finalizeFormats();
-        requireComplete(cluster.brokers(), now);
         print(
                 now > before
                         ? "finalized the upgrade: the cluster writes formats " + now + " (previously " + before + ")"
@@ -31,22 +29,5 @@ final class ClusterFinalizeCommand extends ClientCommand {
                                 + ", the newest that all brokers support");
         BalanceReport.query(client).ifPresent(report -> report.printExclusions(this::printError));
         return ExitCode.OK;
-    }
-
-    /** Fails if some brokers have kept the cluster from the formats that the others support. */
-    static void requireComplete(List<Broker> brokers, int formats) {
-        List<Broker> members = brokers.stream()
-                .filter(broker -> !broker.state().equals("removed"))
-                .toList();
-        if (members.stream().anyMatch(broker -> broker.formats() > formats)) {
-            List<Integer> older = members.stream()
-                    .filter(broker -> broker.formats() <= formats)
-                    .map(Broker::id)
-                    .toList();
-            throw new CliException(
-                    ExitCode.REFUSED,
-                    "the upgrade is not finalized, because the brokers " + older + " support only formats " + formats
-                            + ". Upgrade them, and run this command again");
-        }
     }
 }

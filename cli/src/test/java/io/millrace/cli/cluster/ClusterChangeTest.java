@@ -46,20 +46,6 @@ final class ClusterChangeTest {
     }
 
     @Test
-    void anUpgradeThatHasOmittedABrokerIsNotReportedAsFinalized() {
-        ClusterDescription.Broker upgraded = supporting(1, "active", 5);
-
-        assertThatThrownBy(() -> ClusterFinalizeCommand.requireComplete(
-                        List.of(upgraded, supporting(2, "active", 4), supporting(3, "removed", 0)), 4))
-                .hasMessageContaining("not finalized, because the brokers [2] support only formats 4");
-        ClusterFinalizeCommand.requireComplete(List.of(upgraded, supporting(3, "removed", 6)), 5);
-    }
-
-    private static ClusterDescription.Broker supporting(int id, String state, int formats) {
-        return new ClusterDescription.Broker(id, "a", 1, "", state, true, "", formats, List.of(), "");
-    }
-
-    @Test
     void shardsWithTheSameMoveOrStateShareALine() {
         List<ClusterDescription.Move> moves = List.of(
                 new ClusterDescription.Move(0, List.of(), List.of(4, 5), "copying", false),

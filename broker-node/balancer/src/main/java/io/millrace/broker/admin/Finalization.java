@@ -1,5 +1,8 @@
 package io.millrace.broker.admin;
 
+import java.util.TreeMap;
+import java.util.Collections;
+import com.google.common.collect.Maps;
 import com.google.common.collect.Comparators;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
@@ -29,7 +32,7 @@ public record Finalization(MetadataShard metadata, ClusterHealth health, Router 
 
     /**
      * Returns the formats that the cluster writes from now on. INVALID_REQUEST where a broker does not report the
-     * formats that it knows within the timeout.
+     * formats that it knows within the timeout, or keeps the cluster from newer formats that another one knows.
      */
     public int finish(Caller caller, Duration timeout) {
         return caller.change(Operation.ALTER, Resource.CLUSTER).with("finalize").get(() -> finish(timeout));
@@ -37,7 +40,8 @@ public record Finalization(MetadataShard metadata, ClusterHealth health, Router 
 
     private int finish(Duration timeout) {
         ClusterImage image = metadata.image();
-        int common = common(image, statuses(image, Comparators.min(timeout, MAX_TIMEOUT)));
+        Map<Integer, Integer> known = knownFormats(image, statuses(image, Comparators.min(timeout, MAX_TIMEOUT)));
+        int common = common(known);
         return common > image.formats()
                 ? metadata.brokers().raiseFormats(common).formats()
                 : image.formats();
@@ -62,9 +66,22 @@ public record Finalization(MetadataShard metadata, ClusterHealth health, Router 
         }
     }
 
-    /** Returns the newest formats that all members know. */
-    static int common(ClusterImage image, Map<Integer, BrokerStatus> statuses) {
-        int common = Integer.MAX_VALUE;
+    /** Returns the newest formats of the members, which must be the same for all. */
+    static int common(Map<Integer, Integer> known) {
+        int newest = Collections.max(known.values());
+        Map<Integer, Integer> older = Maps.filterValues(known, formats -> formats < newest);
+        if (!older.isEmpty()) {
+            throw Faults.invalid(
+                    "cluster",
+                    "The upgrade is not finalized, because the brokers " + older.keySet() + " support only formats "
+                            + Collections.min(older.values()) + ". Upgrade them, and finalize again.");
+        }
+        return newest;
+    }
+
+    /** Returns the newest formats that each member knows, by its ID. */
+    private static Map<Integer, Integer> knownFormats(ClusterImage image, Map<Integer, BrokerStatus> statuses) {
+        Map<Integer, Integer> known = new TreeMap<>();
         for (BrokerEntry broker : image.brokers().values()) {
             BrokerStatus status = statuses.get(broker.id());
             if (broker.state() == BrokerEntry.State.REMOVED) {
@@ -77,8 +94,8 @@ public record Finalization(MetadataShard metadata, ClusterHealth health, Router 
                                 + " is not responding and may be running an older release. Start it, or remove it from the cluster"
                                 + " first.");
             }
-            common = Math.min(common, status.build().formats());
+            known.put(broker.id(), status.build().formats());
         }
-        return common;
+        return known;
     }
 }
