@@ -1,5 +1,7 @@
 package io.millrace.cli.record;
 
+import io.millrace.record.RecordHeader;
+import com.google.common.collect.Lists;
 import io.millrace.cli.command.CliException;
 import io.millrace.cli.command.ErrorReport;
 import io.millrace.cli.command.ExitCode;
@@ -297,12 +299,8 @@ final class ProduceRun {
     /** The option --header gives all records the same ID, and a topic would store only the first of them. */
     private boolean repeatsMessageId(ProducerRecord record) {
         byte[] previous = messageId;
-        messageId = null;
-        for (Header header : record.headers()) {
-            if (header.key().equals(ReservedHeaders.MESSAGE_ID)) {
-                messageId = header.value();
-            }
-        }
+        messageId = ReservedHeaders.messageId(
+                Lists.transform(record.headers(), header -> new RecordHeader(header.key(), header.value())));
         return previous != null && Arrays.equals(previous, messageId);
     }
 
