@@ -76,7 +76,7 @@ final class PoliciesTest {
     }
 
     private String set(String definition) {
-        return run(0, "policy set p ^q {" + definition + "}");
+        return run(0, "policy set p ^q {" + definition + "} --yes");
     }
 
     /** Publishes one message for each letter, and returns the confirmed ones. */
@@ -148,7 +148,7 @@ final class PoliciesTest {
         Map<String, Object> arguments = Map.of("x-max-length", 4, "x-overflow", "reject-publish");
         declare("q", arguments);
         publish("q", "abc");
-        run(0, "queue alter q --max-messages 2");
+        run(0, "queue alter q --max-messages 2 --yes");
         assertThat(publish("q", "x")).isEmpty();
         run(0, "queue alter q --max-messages 5");
         assertThat(publish("q", "dex")).isEqualTo("de");
@@ -168,7 +168,8 @@ final class PoliciesTest {
         run(0, "queue create copies --topic failed");
         declare("q", Map.of());
         publish("q", "abc");
-        assertThat(run(0, "queue alter q --no-discard --max-messages 1")).contains("2 messages would be dead-lettered");
+        assertThat(run(0, "queue alter q --no-discard --max-messages 1 --yes"))
+                .contains("2 messages would be dead-lettered");
         await().atMost(PATIENCE).until(() -> run(0, "queue describe q"), text -> text.contains("dead 2 messages"));
 
         run(0, "queue alter q --dead-letters failed");

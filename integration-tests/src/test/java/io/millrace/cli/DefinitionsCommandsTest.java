@@ -47,13 +47,13 @@ class DefinitionsCommandsTest {
     }
 
     @Test
-    void aSkippedRouteFailsOnlyAStrictImport(Sandbox millrace) throws IOException {
+    void aSkippedRouteFailsAnImportAndAStrictOneChangesNothing(Sandbox millrace) throws IOException {
         String name = millrace.name("kept");
         String json = "{'queues':[{'name':'" + name + "'},{'name':'log','type':'stream'}]}";
 
         assertThat(run(millrace, 5, json, "", "--strict")).contains("nothing was imported");
         assertThat(export(millrace)).doesNotContain(name);
-        assertThat(run(millrace, 0, json, "")).contains("warning", "1 queue");
+        assertThat(run(millrace, 5, json, "")).contains("has skipped 1 queue");
         assertThat(export(millrace)).contains(name);
     }
 
@@ -67,8 +67,9 @@ class DefinitionsCommandsTest {
         String json = "{'policies':[{'name':'tight','pattern':'" + name + "','definition':{'max-length':1}}]}";
 
         assertThat(run(millrace, 1, json, "no")).contains("2 waiting messages");
+        assertThat(run(millrace, 2, json, "")).contains("2 waiting messages", "use --yes");
         assertThat(export(millrace)).doesNotContain("tight");
-        assertThat(run(millrace, 0, json, "")).contains("2 waiting messages");
+        assertThat(run(millrace, 0, json, "", "--yes")).contains("2 waiting messages");
         assertThat(run(
                         millrace,
                         1,

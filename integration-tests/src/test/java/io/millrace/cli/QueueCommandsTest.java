@@ -98,7 +98,8 @@ class QueueCommandsTest {
         assertThat(run(millrace, 2, "queue", "postpone", queue, "0", "0")).isEmpty();
         run(millrace, 5, "queue", "postpone", queue, "0", "0", "--cancel");
         assertThat(fake.err()).contains("was not published with a delay");
-        assertThat(run(millrace, 0, "queue", "delete", queue, "--force")).isEqualTo("deleted queue " + queue + "\n");
+        assertThat(run(millrace, 0, "queue", "delete", queue, "--force", "--yes"))
+                .isEqualTo("deleted queue " + queue + "\n");
         run(millrace, 6, "work", queue, "--exec", "true");
     }
 

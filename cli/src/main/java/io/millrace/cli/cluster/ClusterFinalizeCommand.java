@@ -1,12 +1,8 @@
 package io.millrace.cli.cluster;
 
-import io.millrace.cli.command.CliException;
 import io.millrace.cli.command.ClientCommand;
 import io.millrace.cli.command.ExitCode;
-import io.millrace.client.ClusterDescription;
-import io.millrace.client.ClusterDescription.Broker;
 import io.millrace.client.MillraceClient;
-import java.util.List;
 import picocli.CommandLine.Command;
 
 /** {@code cluster finalize}. */

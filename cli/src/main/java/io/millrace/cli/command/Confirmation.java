@@ -17,8 +17,16 @@ public final class Confirmation {
         return answer != null && answer.trim().equals(expected.trim());
     }
 
-    /** Whether a user can both see a prompt and respond to it. */
-    public static boolean isPossible(Terminal terminal) {
-        return terminal.inIsTerminal() && terminal.errIsTerminal();
+    /**
+     * Refuses a deletion unless a user can both see a prompt and respond to it. The lack of a terminal is no consent.
+     *
+     * @param action completes "use --yes to"
+     * @throws CliException with the exit code of an invalid command line
+     */
+    public static void requireTerminal(Terminal terminal, String action) {
+        if (!terminal.inIsTerminal() || !terminal.errIsTerminal()) {
+            throw new CliException(
+                    ExitCode.USAGE, "cannot prompt for confirmation without a terminal; use --yes to " + action);
+        }
     }
 }

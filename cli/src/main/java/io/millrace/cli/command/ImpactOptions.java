@@ -13,7 +13,7 @@ public final class ImpactOptions {
 
     @Option(
             names = {"-y", "--yes"},
-            description = "Do not prompt before messages are removed. Without a terminal, there is no prompt.")
+            description = "Do not prompt before messages are removed. Required for that if there is no terminal.")
     private boolean yes;
 
     public boolean isDryRun() {
@@ -21,9 +21,9 @@ public final class ImpactOptions {
     }
 
     /**
-     * Prints the warnings of a change. If it removes messages, a user at a terminal must type a name.
+     * Prints the warnings of a change. If it removes messages, the user must pass --yes, or type a name.
      *
-     * @throws CliException if the user types something else
+     * @throws CliException if there is no terminal, or the user types something else
      */
     public void review(Terminal terminal, ChangeImpact impact, String name) throws IOException {
         PrintStream stream = isDryRun ? terminal.out() : terminal.err();
@@ -31,12 +31,11 @@ public final class ImpactOptions {
         if (isDryRun && !impact.removesMessages()) {
             stream.println("No waiting message would be removed.");
         }
-        if (impact.removesMessages()
-                && !isDryRun
-                && !yes
-                && Confirmation.isPossible(terminal)
-                && !Confirmation.isTyped(terminal, "Type '" + name + "' to continue", name)) {
-            throw new CliException(ExitCode.FAILURE, "nothing was changed");
+        if (impact.removesMessages() && !isDryRun && !yes) {
+            Confirmation.requireTerminal(terminal, "remove the messages");
+            if (!Confirmation.isTyped(terminal, "Type '" + name + "' to continue", name)) {
+                throw new CliException(ExitCode.FAILURE, "nothing was changed");
+            }
         }
     }
 }

@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
         header = "Create the resources of a definitions file.",
         description = "Creates namespaces, topics, exchanges, queues and bindings, and creates or replaces policies."
                 + " Users and permissions are not imported. Warns about everything that was skipped, and exits with 5 if"
-                + " an item failed. An import is safe to repeat.",
+                + " an item failed, or an exchange, a queue or a binding was skipped. An import is safe to repeat.",
         footer = {
             "",
             "Examples:",
@@ -52,14 +52,13 @@ final class DefinitionsImportCommand extends ListingCommand {
     @Option(
             names = {"-y", "--yes"},
             description =
-                    "Do not prompt before dropping messages or merging virtual hosts. Without a terminal, there is no prompt.")
+                    "Do not prompt before dropping messages or merging virtual hosts. Required for that if there is no terminal.")
     private boolean yes;
 
     @Override
     protected ExitCode run(MillraceClient client) throws IOException {
         String json = WholeInput.text(file, terminal);
-        boolean mayPrompt = !yes && !file.equals("-") && Confirmation.isPossible(terminal);
-        if (isDryRun || isStrict || mayPrompt) {
+        if (isDryRun || isStrict || !yes) {
             ImportReport preview = client.definitions().previewJson(json, scope.of(client));
             if (isDryRun) {
                 warnOfStartProblems(preview);
@@ -68,7 +67,7 @@ final class DefinitionsImportCommand extends ListingCommand {
             if (isDryRun) {
                 return finish(preview);
             }
-            if (mayPrompt && !isConfirmed(preview)) {
+            if (!yes && !isConfirmed(preview)) {
                 printError("Nothing was imported.");
                 return ExitCode.FAILURE;
             }
@@ -91,7 +90,11 @@ final class DefinitionsImportCommand extends ListingCommand {
     private boolean isConfirmed(ImportReport preview) throws IOException {
         List<String> risks = ImportWarnings.risks(preview);
         risks.forEach(this::warn);
-        return risks.isEmpty() || Confirmation.isTyped(terminal, "Type yes to import the file", "yes");
+        if (risks.isEmpty()) {
+            return true;
+        }
+        Confirmation.requireTerminal(terminal, "import the file");
+        return Confirmation.isTyped(terminal, "Type yes to import the file", "yes");
     }
 
     private void warn(String warning) {
@@ -116,6 +119,13 @@ final class DefinitionsImportCommand extends ListingCommand {
                     ExitCode.REFUSED,
                     (isDryRun ? "nothing was imported" : "the import is incomplete")
                             + "; correct or remove the skipped items, or omit --strict");
+        }
+        String routes = ImportWarnings.skippedRoutes(report);
+        if (!routes.isEmpty()) {
+            throw new CliException(
+                    ExitCode.REFUSED,
+                    "the import " + (isDryRun ? "would skip " : "has skipped ") + routes
+                            + ", so their messages may reach no queue; replace them in the file, or remove them");
         }
         return ExitCode.OK;
     }

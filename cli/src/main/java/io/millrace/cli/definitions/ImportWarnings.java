@@ -26,17 +26,18 @@ final class ImportWarnings {
 
     static List<String> all(ImportReport report) {
         List<String> warnings = risks(report);
-        String routes = Stream.of("exchange", "queue", "binding")
-                .filter(kind -> skipped(report, kind) > 0)
-                .map(kind -> Figures.count(skipped(report, kind), kind))
-                .collect(Collectors.joining(", "));
-        if (!routes.isEmpty()) {
-            warnings.add("the import skips routes (" + routes
-                    + "), so their messages may reach no queue; --strict refuses such a file");
-        } else if (report.skipped().stream().anyMatch(item -> !item.isFailure())) {
+        if (skippedRoutes(report).isEmpty() && report.skipped().stream().anyMatch(item -> !item.isFailure())) {
             warnings.add("the import skips the listed parts of the file; --strict refuses such a file");
         }
         return warnings;
+    }
+
+    /** Counts the skipped exchanges, queues and bindings in words. Returns an empty string if there are none. */
+    static String skippedRoutes(ImportReport report) {
+        return Stream.of("exchange", "queue", "binding")
+                .filter(kind -> skipped(report, kind) > 0)
+                .map(kind -> Figures.count(skipped(report, kind), kind))
+                .collect(Collectors.joining(", "));
     }
 
     private static long skipped(ImportReport report, String kind) {

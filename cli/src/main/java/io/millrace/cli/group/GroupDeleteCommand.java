@@ -19,7 +19,7 @@ final class GroupDeleteCommand extends ClientCommand {
 
     @Option(
             names = {"-y", "--yes"},
-            description = "Do not prompt for confirmation. Required if standard input is not a terminal.")
+            description = "Do not prompt for confirmation. Required if there is no terminal.")
     private boolean yes;
 
     @Option(
@@ -29,10 +29,9 @@ final class GroupDeleteCommand extends ClientCommand {
 
     @Override
     protected void check() {
-        rejectIf(
-                !yes && !terminal.inIsTerminal(),
-                "cannot prompt for confirmation without a terminal; use --yes to delete the group and"
-                        + " its committed offsets");
+        if (!yes) {
+            Confirmation.requireTerminal(terminal, "delete the group and its committed offsets");
+        }
     }
 
     @Override

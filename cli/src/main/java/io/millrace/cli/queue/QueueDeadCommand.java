@@ -33,9 +33,9 @@ final class QueueDeadCommand extends DeadMessageCommand {
     @Override
     protected void check() {
         dryRun |= !discards;
-        rejectIf(
-                !dryRun && !yes && !Confirmation.isPossible(terminal),
-                "cannot prompt for confirmation without a terminal; use --yes to discard the messages");
+        if (!dryRun && !yes) {
+            Confirmation.requireTerminal(terminal, "discard the messages");
+        }
     }
 
     @Override

@@ -36,19 +36,25 @@ final class QueueDeleteCommand extends ClientCommand {
 
     @Option(
             names = {"-y", "--yes"},
-            description = "Confirm --delete-topic without a prompt. Required if there is no terminal.")
+            description = "Confirm --force and --delete-topic without a prompt. Required if there is no terminal.")
     private boolean yes;
 
     @Override
     protected void check() {
-        rejectIf(
-                deletesTopic && !yes && !Confirmation.isPossible(terminal),
-                "cannot prompt for confirmation without a terminal; use --yes to delete the topic and all its records");
+        if (needsConfirmation()) {
+            Confirmation.requireTerminal(
+                    terminal,
+                    deletesTopic ? "delete the topic and all its records" : "discard the queue's dead messages");
+        }
+    }
+
+    private boolean needsConfirmation() {
+        return (deletesTopic || force) && !yes;
     }
 
     @Override
     protected ExitCode run(MillraceClient client) throws IOException {
-        if (deletesTopic && !yes && !isConfirmed(client)) {
+        if (needsConfirmation() && !isConfirmed(client)) {
             printError("Nothing was deleted.");
             return ExitCode.FAILURE;
         }
@@ -62,6 +68,9 @@ final class QueueDeleteCommand extends ClientCommand {
     }
 
     private boolean isConfirmed(MillraceClient client) throws IOException {
+        if (!deletesTopic) {
+            return Confirmation.isTyped(terminal, "Type the queue name to delete it with its dead messages", name);
+        }
         String topic = client.queues().describe(name).queue().topic();
         return Confirmation.isTyped(
                 terminal,

@@ -1,6 +1,5 @@
 package io.millrace.cli.record;
 
-import io.millrace.record.RecordHeader;
 import com.google.common.collect.Lists;
 import io.millrace.cli.command.CliException;
 import io.millrace.cli.command.ErrorReport;
@@ -17,12 +16,12 @@ import io.millrace.cli.output.Legible;
 import io.millrace.cli.output.Progress;
 import io.millrace.cli.record.ProduceCommand.OnError;
 import io.millrace.cli.record.ProduceCommand.Sink;
-import io.millrace.client.Header;
 import io.millrace.client.MillraceException;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.Schemas;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
+import io.millrace.record.RecordHeader;
 import io.millrace.record.ReservedHeaders;
 import io.millrace.text.UndecodableTextException;
 import java.io.EOFException;

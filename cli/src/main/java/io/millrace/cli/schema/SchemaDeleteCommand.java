@@ -34,15 +34,15 @@ final class SchemaDeleteCommand extends ClientCommand {
 
     @Option(
             names = {"-y", "--yes"},
-            description = "Do not prompt for confirmation. Required if standard input is not a terminal.")
+            description = "Do not prompt for confirmation. Required if there is no terminal.")
     private boolean yes;
 
     @Override
     protected void check() {
         rejectIf(version != null && version < 1, "--version must be 1 or more, not " + version);
-        rejectIf(
-                !yes && !Confirmation.isPossible(terminal),
-                "cannot prompt for confirmation without a terminal; use --yes to delete " + target());
+        if (!yes) {
+            Confirmation.requireTerminal(terminal, "delete " + target());
+        }
     }
 
     @Override

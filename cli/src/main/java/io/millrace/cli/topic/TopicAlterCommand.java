@@ -1,16 +1,20 @@
 package io.millrace.cli.topic;
 
 import io.millrace.cli.command.ClientCommand;
+import io.millrace.cli.command.Confirmation;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.OnOff;
 import io.millrace.cli.command.Words;
 import io.millrace.client.Balancing;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.TopicDescription;
+import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -68,6 +72,12 @@ final class TopicAlterCommand extends ClientCommand {
     @Option(names = "--writable", description = "Undo --read-only.")
     private boolean isWritable;
 
+    @Option(
+            names = {"-y", "--yes"},
+            description =
+                    "Do not prompt before a change that may delete existing records. Required for that if there is no terminal.")
+    private boolean yes;
+
     @Override
     protected void check() {
         boolean isOnlyBalance =
@@ -85,7 +95,11 @@ final class TopicAlterCommand extends ClientCommand {
     }
 
     @Override
-    protected ExitCode run(MillraceClient client) {
+    protected ExitCode run(MillraceClient client) throws IOException {
+        if (!yes && !isConfirmed(client)) {
+            printError("Nothing was changed.");
+            return ExitCode.FAILURE;
+        }
         Balancing balancing = client.admin().balancing();
         if (!beside.isEmpty()) {
             balancing.colocate(name, beside);
@@ -112,5 +126,20 @@ final class TopicAlterCommand extends ClientCommand {
             print("balancing is " + Words.of(balance) + " for topic " + name);
         }
         return ExitCode.OK;
+    }
+
+    private boolean isConfirmed(MillraceClient client) throws IOException {
+        if (set.isEmpty() && reset.isEmpty()) {
+            return true;
+        }
+        Optional<String> setting =
+                new RetentionChange(client.admin().describeTopic(name), set, reset, Instant.now()).deletingSetting();
+        if (setting.isEmpty()) {
+            return true;
+        }
+        printError(
+                "warning: after this change, " + setting.get() + " may delete records that topic " + name + " has now");
+        Confirmation.requireTerminal(terminal, "change the settings");
+        return Confirmation.isTyped(terminal, "Type the topic name to continue", name);
     }
 }

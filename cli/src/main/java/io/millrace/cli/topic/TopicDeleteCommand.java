@@ -22,15 +22,14 @@ final class TopicDeleteCommand extends ClientCommand {
 
     @Option(
             names = {"-y", "--yes"},
-            description = "Do not prompt for confirmation. Required if standard input is not a terminal.")
+            description = "Do not prompt for confirmation. Required if there is no terminal.")
     private boolean yes;
 
     @Override
     protected void check() {
-        rejectIf(
-                !yes && !terminal.inIsTerminal(),
-                "cannot prompt for confirmation without a terminal; use --yes to delete the topic and"
-                        + " all its records");
+        if (!yes) {
+            Confirmation.requireTerminal(terminal, "delete the topic and all its records");
+        }
     }
 
     @Override

@@ -23,8 +23,9 @@ final class ImpactOptionsTest {
     }
 
     @Test
-    void onlyATerminalPromptsBeforeMessagesAreRemoved() throws IOException {
-        assertThat(review(LOSS, false, "")).contains("4 messages").doesNotContain("Type");
+    void messagesAreRemovedOnlyWithConsent() throws IOException {
+        assertThatThrownBy(() -> review(LOSS, false, "p")).hasMessageContaining("use --yes");
+        assertThat(review(LOSS, false, "", "--dry-run")).isEmpty();
         assertThat(review(LOSS, true, "", "--yes")).contains("4 messages").doesNotContain("Type");
         assertThat(review(ChangeImpact.NONE, true, "")).isEmpty();
         assertThat(review(LOSS, true, "p")).contains("4 messages", "Type 'p'");

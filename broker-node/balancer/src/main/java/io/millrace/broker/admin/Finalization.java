@@ -1,9 +1,7 @@
 package io.millrace.broker.admin;
 
-import java.util.TreeMap;
-import java.util.Collections;
-import com.google.common.collect.Maps;
 import com.google.common.collect.Comparators;
+import com.google.common.collect.Maps;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
@@ -17,7 +15,9 @@ import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.protocol.Faults;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * Finalises an upgrade: from then on the cluster writes formats that only the new release can read. Thread safe;
