@@ -6,6 +6,7 @@ import static io.millrace.record.RawBatches.varints;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import io.millrace.error.ErrorCode;
 import io.millrace.record.BatchValidator.Timestamps;
 import java.nio.ByteBuffer;
@@ -69,6 +70,10 @@ class RecordValidationTest {
                 RawBatches.of(Compression.ZSTD, 1, record(0, 0, 6 << 20, NO_HEADERS)), ErrorCode.BATCH_EXPANDS_TOO_FAR);
         validate(withEmptyHeaders(DecodeLimits.MAX_HEADERS));
         assertRefused(withEmptyHeaders(DecodeLimits.MAX_HEADERS + 1), ErrorCode.BATCH_EXPANDS_TOO_FAR);
+        assertThatExceptionOfType(InvalidBatchException.class)
+                .isThrownBy(() -> validate(withEmptyHeaders(DecodeLimits.MAX_HEADERS + 1)))
+                .withMessageContaining("fewer headers")
+                .matches(refusal -> !refusal.expandsTooFar(), "needs no advice about compression");
     }
 
     @Test

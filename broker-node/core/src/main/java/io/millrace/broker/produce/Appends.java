@@ -498,7 +498,7 @@ public record Appends(
         if (!(cause instanceof InvalidBatchException invalid)) {
             return new FaultException(Waiting.faultOf(cause, resource), cause);
         }
-        String advice = invalid.code() == ErrorCode.BATCH_EXPANDS_TOO_FAR
+        String advice = invalid.expandsTooFar()
                 ? ". Consumers would be unable to decompress the batch. Send smaller batches or records, or do not compress them."
                 : "";
         return Faults.failed(invalid.code(), resource, invalid.getMessage() + advice, invalid);
