@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.grpc.stub.BlockingClientCall;
+import io.millrace.broker.clean.Erasures;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.broker.fixture.UniqueName;
@@ -27,10 +28,12 @@ import io.millrace.v1.PositionServiceGrpc;
 import io.millrace.v1.ReadRequest;
 import io.millrace.v1.SubscribeRequest;
 import io.millrace.v1.SubscribeResponse;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -146,15 +149,25 @@ final class SharedReadTest {
 
     @Test
     void fetchedRecordsAreNotReadAgainAfterAWaitForCommits() throws Exception {
-        create(1, 20_000);
-        Member member = new Member(1, 8, 0);
-        member.readUntil(8);
-        client.admin().trimTopic(name, Map.of(0, 16L)); // A second fetch would fail.
+        // Unsent records expire, so only an attempt that commits soon enough can show this.
+        Member member = await().atMost(Duration.ofMinutes(1))
+                .until(this::commitAfterATrim, Optional::isPresent)
+                .orElseThrow();
 
-        member.commit();
         member.readUntil(16);
 
         assertThat(member.records).endsWith("0/15");
+    }
+
+    private Optional<Member> commitAfterATrim() throws Exception {
+        name += "x";
+        create(1, 20_000);
+        Member member = new Member(1, 8, 0);
+        member.readUntil(8);
+        long endNanos = System.nanoTime() + Erasures.MAX_UNSENT_TIME.toNanos() / 4;
+        client.admin().trimTopic(name, Map.of(0, 16L)); // A second fetch would fail.
+        member.commit();
+        return System.nanoTime() - endNanos < 0 ? Optional.of(member) : Optional.empty();
     }
 
     @Test

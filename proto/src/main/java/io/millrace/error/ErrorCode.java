@@ -26,7 +26,8 @@ public enum ErrorCode {
     CORRUPT_BATCH(11, Retry.NEVER, "The record batch failed its CRC check."),
     UNSUPPORTED_BATCH_FORMAT(12, Retry.NEVER, "The record batch is not in format v2 (magic 2)."),
     INVALID_BATCH(13, Retry.NEVER, "The record batch has inconsistent counts, lengths, offsets or timestamps."),
-    BATCH_EXPANDS_TOO_FAR(14, Retry.NEVER, "The decompressed records exceed the size limit, or a record has too many headers."),
+    BATCH_EXPANDS_TOO_FAR(
+            14, Retry.NEVER, "The decompressed records exceed the size limit, or a record has too many headers."),
     INVALID_GROUP_NAME(15, Retry.NEVER, "The group name is empty, too long or contains an illegal character."),
     UNKNOWN_GROUP(16, Retry.NEVER, "The group does not exist."),
     METADATA_TOO_LARGE(17, Retry.NEVER, "The metadata of the offset commit exceeds 4,096 bytes."),

@@ -28,7 +28,8 @@ public final class InvalidBatchException extends RuntimeException {
     static InvalidBatchException tooManyHeaders(int count) {
         InvalidBatchException refusal = new InvalidBatchException(
                 ErrorCode.BATCH_EXPANDS_TOO_FAR,
-                "A record has " + count + " headers; the limit is " + DecodeLimits.MAX_HEADERS + ". Send it with fewer headers.");
+                "A record has " + count + " headers; the limit is " + DecodeLimits.MAX_HEADERS
+                        + ". Send it with fewer headers.");
         refusal.isOfHeaders = true;
         return refusal;
     }

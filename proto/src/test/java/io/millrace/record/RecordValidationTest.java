@@ -4,9 +4,9 @@ import static io.millrace.record.RawBatches.join;
 import static io.millrace.record.RawBatches.record;
 import static io.millrace.record.RawBatches.varints;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import io.millrace.error.ErrorCode;
 import io.millrace.record.BatchValidator.Timestamps;
 import java.nio.ByteBuffer;

@@ -72,6 +72,9 @@ public record Erasures(
         InstantSource wallClock,
         LongSupplier nanos) {
 
+    /** A stream discards records that it has read and could not send within this time, and reads them again. An erasure outlasts it. */
+    public static final Duration MAX_UNSENT_TIME = Duration.ofSeconds(1);
+
     private static final Duration CALL = Duration.ofSeconds(30);
     private static final Duration PROGRESS_CALL = Duration.ofSeconds(5);
 
@@ -123,6 +126,8 @@ public record Erasures(
             erased.add(one);
             records += one.getRecords();
         }
+        // The second period is for reads that were in progress.
+        long unsentEndNanos = nanos.getAsLong() + 2 * MAX_UNSENT_TIME.toNanos();
         SortedMap<Integer, Long> orders = new TreeMap<>();
         Topic now = Partitions.asOf(endReassignments(topic, listener), topic);
         ErasedBackups copies = backups.erased(topic);
@@ -138,7 +143,18 @@ public record Erasures(
         if (copies != null) {
             receipt.setBackups(copies);
         }
+        pause(Duration.ofNanos(unsentEndNanos - nanos.getAsLong()), topic, listener);
         return receipt.build();
+    }
+
+    private static void pause(Duration time, Topic topic, Listener listener) {
+        try {
+            listener.awaitCancellation(time);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw Faults.unknown(
+                    ErrorCode.CANCELLED, topic.resource(), "Interrupted while waiting for the replicas.", e);
+        }
     }
 
     /**
@@ -323,7 +339,7 @@ public record Erasures(
                 if ((missing.isEmpty() && haveLeasesEnded) || isAbsentForLong || now - begun >= LONGEST.toNanos()) {
                     return receipt(seats, missing);
                 }
-                awaitNextRound();
+                pause(ROUND_INTERVAL, topic, listener);
             }
         }
 
@@ -417,16 +433,6 @@ public record Erasures(
                         + " 'millrace verify --deep', delete them, and repeat the erasure");
             }
             return replica.build();
-        }
-
-        private void awaitNextRound() {
-            try {
-                listener.awaitCancellation(ROUND_INTERVAL);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                throw Faults.unknown(
-                        ErrorCode.CANCELLED, topic.resource(), "Interrupted while waiting for the replicas.", e);
-            }
         }
     }
 }

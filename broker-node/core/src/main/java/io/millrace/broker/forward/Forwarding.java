@@ -236,20 +236,11 @@ public final class Forwarding implements AutoCloseable {
         return new Scatter<>(split, router, this, request, here).start(scope(deadlineNanos));
     }
 
-    /** As {@link #scatter}, but blocks for up to the deadline. */
-    public <Q, A, I, R> A call(SplitCall<Q, A, I, R> split, Q request, long deadlineNanos, Function<Q, A> here) {
-        Function<Q, CompletableFuture<A>> answered = here.andThen(CompletableFuture::completedFuture);
-        return router.await(deadlineNanos, new Scatter<>(split, router, this, request, answered)::start);
-    }
-
-    /** Runs an idempotent operation on this thread, and repeats it while its leaders change and its client waits. */
-    public <T> T untilLeadersRespond(long deadlineNanos, Supplier<T> operation) {
+    /** Starts an idempotent operation on this thread, and repeats it while its leaders change and its client waits. */
+    public <T> CompletableFuture<T> untilLeadersRespond(long deadlineNanos, Supplier<CompletableFuture<T>> operation) {
         Context call = Context.current();
         CallPolicy policy = CallPolicy.retrying(fault -> Router.isFailover(fault.code()) && !call.isCancelled());
-        return router.await(
-                deadlineNanos,
-                scope -> router.atLeader(
-                        scope, target(router, HERE), policy, to -> CompletableFuture.completedFuture(operation.get())));
+        return router.atLeader(scope(deadlineNanos), target(router, HERE), policy, to -> operation.get());
     }
 
     private static <I> Map<Integer, List<Integer>> byLeader(List<I> items, ToIntFunction<I> leader) {

@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param tls of all ports for clients
  * @param connectionLimits creates the limit of a port, by its name for the log
  * @param calls runs calls that block
+ * @param relayedCalls runs the calls that other brokers make for their clients; they are never forwarded again
  * @param reads runs reads of records
  * @param timers only passes tasks to the other executors
  * @param tasks runs periodic work, which may block
@@ -45,6 +46,7 @@ public record FrontEndContext(
         Readiness readiness,
         Function<String, ConnectionLimit> connectionLimits,
         Executor calls,
+        Executor relayedCalls,
         Executor reads,
         ScheduledExecutorService timers,
         PeriodicTasks tasks,

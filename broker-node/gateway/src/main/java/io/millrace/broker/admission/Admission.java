@@ -53,7 +53,7 @@ public final class Admission {
     private static final Duration AWAIT_TIMEOUT = Duration.ofSeconds(10);
 
     /** The lanes that shrink while the heap is nearly full. They are on the heap, and no cache keeps their memory. */
-    private static final Set<Lane> SHRINKING = Set.of(Lane.APPEND, Lane.FORWARD, Lane.PARSED);
+    private static final Set<Lane> SHRINKING = Set.of(Lane.APPEND, Lane.FORWARD, Lane.PARSED, Lane.STREAM);
 
     private final Map<Lane, Account> accounts = new EnumMap<>(Lane.class);
     private final LongAdder disconnects = new LongAdder();
@@ -82,6 +82,7 @@ public final class Admission {
                 case PARSED, FORWARD_RECEIVE -> sizes.halfBytes();
                 case QUEUE_READ, SOCKET -> sizes.queueLaneBytes();
                 case SESSION -> sizes.fetchSessionBytes();
+                case STREAM -> sizes.streamBytes();
             };
             accounts.put(
                     lane,

@@ -38,5 +38,7 @@ public enum Lane {
     /** Deliveries of queues, until the socket has taken them. */
     SOCKET,
     /** The partitions of fetch sessions. Nothing waits for this memory: a client without it sends full fetches. */
-    SESSION
+    SESSION,
+    /** The requests and partitions of open Subscribe, Read and Search calls. A stream without this memory is refused. */
+    STREAM
 }

@@ -37,6 +37,11 @@ public record MemoryBudget(long heapBytes, long bytesInFlight) {
             return Math.min(bytesInFlight / 4, MAX_SESSION_BYTES);
         }
 
+        /** Returns the limit of the state of gRPC streams. Streams of one size class can use at most five eighths of it. */
+        public long streamBytes() {
+            return bytesInFlight * 3 / 2;
+        }
+
         public long amqpSessionBytes() {
             return bytesInFlight / 2;
         }
@@ -124,7 +129,7 @@ public record MemoryBudget(long heapBytes, long bytesInFlight) {
                 + lanes.amqpUnackedBytes()
                 + lanes.amqpTransactionBytes()
                 + lanes.amqpReplyBytes();
-        return feedBytes() + feedEntryBytes() + groupMemberBytes() + amqp;
+        return feedBytes() + feedEntryBytes() + groupMemberBytes() + lanes.streamBytes() + amqp;
     }
 
     /** Returns the sum of the lanes on the heap: requests, forwarded and parsed ones, loaded records and fetch sessions. */

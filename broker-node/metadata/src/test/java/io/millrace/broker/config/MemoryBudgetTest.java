@@ -8,7 +8,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class MemoryBudgetTest {
     /** The sums are percentages of the heap. {@code docs/operate/sizing.md} has those of the default heap. */
     @ParameterizedTest
-    @CsvSource({"256, 65, 27, 44", "512, 79, 42, 44", "1024, 79, 42, 44", "4096, 79, 39, 44", "16384, 79, 38, 44"})
+    @CsvSource({"256, 84, 27, 44", "512, 109, 42, 44", "1024, 109, 42, 44", "4096, 109, 39, 44", "16384, 109, 38, 44"})
     void theLimitsHaveTheseSums(long heapMebibytes, long state, long requests, long caches) {
         long heap = heapMebibytes << 20;
         MemoryBudget budget =

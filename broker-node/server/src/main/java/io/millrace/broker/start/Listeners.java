@@ -49,6 +49,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry, Definitions definitions) {
     private static final int ADMISSION_THREADS = 4;
+    private static final int RELAYED_THREADS = 16;
     private static final int CONSOLE_THREADS = 6;
 
     public static Listeners open(
@@ -197,6 +198,7 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
                 port -> host.connectionLimit(port)
                         .acceptingWhile(() -> active.isRegistered() && declared.admitsClients()),
                 built.calls(),
+                host.parts().pool("relayed-calls", RELAYED_THREADS),
                 built.readers(),
                 built.timers(),
                 built.tasks(),

@@ -16,8 +16,8 @@ import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.v1.QueueServiceGrpc;
-import io.millrace.v1.SubscribeResponse;
 import io.millrace.v1.WorkResponse;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +42,14 @@ public final class AnswerMemory<Q, A> extends RefusableCall<Q, A> {
     /** The bytes that were sent since the call was last ready. */
     @GuardedBy("this")
     private long unsentBytes;
+
+    /** The call is ready while it has fewer unsent bytes than this, or than {@link #READY_BYTES}. */
+    @GuardedBy("this")
+    private int windowBytes;
+
+    /** The widest window since the call was last ready. That much can be unsent, beside {@link #unsentBytes}. */
+    @GuardedBy("this")
+    private int chargedWindowBytes;
 
     /** The headers, which wait for the first response. */
     @GuardedBy("this")
@@ -91,7 +99,52 @@ public final class AnswerMemory<Q, A> extends RefusableCall<Q, A> {
         }
     }
 
-    private @Nullable Fault charge(long bytes, String remedy) {
+    /** Returns that of the call whose handler runs on this thread. */
+    public static AnswerMemory<?, ?> ofCurrentCall() {
+        return Objects.requireNonNull(KEY.get(), "This method must be called from a gRPC call handler");
+    }
+
+    /**
+     * Lets a stream stay ready until this much is unsent, or less if memory is not plentiful; 0: the usual few bytes. gRPC
+     * documents its threshold only for the start of a call, but reads it anew each time. The caller checks the readiness
+     * afterwards, since a wider window causes no event.
+     */
+    public synchronized void setWindow(int bytes) {
+        int wanted =
+                bytes <= chargedWindowBytes ? bytes : (int) Math.max(windowBytes, Math.min(bytes, hold.spareBytes()));
+        if (wanted != windowBytes && (wanted <= chargedWindowBytes || hold.tryResizeSpare(wanted + unsentBytes))) {
+            windowBytes = wanted;
+            chargedWindowBytes = Math.max(chargedWindowBytes, wanted);
+            setOnReadyThreshold(Math.max(READY_BYTES, wanted));
+            releaseSent();
+        }
+    }
+
+    /** Charges a large message that was sent with a grant, so that the grant can be released. False: there is no memory. */
+    public synchronized boolean tryKeep(int bytes) {
+        return kept(bytes, hold.tryResize(chargedWindowBytes + unsentBytes + bytes));
+    }
+
+    /** As {@link #tryKeep}, but only if memory is plentiful. */
+    public synchronized boolean tryKeepSpare(int bytes) {
+        return kept(bytes, hold.tryResizeSpare(chargedWindowBytes + unsentBytes + bytes));
+    }
+
+    @GuardedBy("this")
+    private boolean kept(int bytes, boolean isCharged) {
+        unsentBytes += isCharged ? bytes : 0;
+        releaseSent();
+        return isCharged;
+    }
+
+    /** Returns the serialized size of a response. */
+    public static int sizeOf(Object message) {
+        return message instanceof RecordsReply reply
+                ? reply.serializedSize()
+                : message instanceof MessageLite known ? known.getSerializedSize() : 0;
+    }
+
+    private synchronized @Nullable Fault charge(long bytes, String remedy) {
         if (isUnary && bytes > maxBytes) {
             return Fault.of(
                     ErrorCode.INVALID_REQUEST,
@@ -100,7 +153,7 @@ public final class AnswerMemory<Q, A> extends RefusableCall<Q, A> {
                             + (maxBytes >> 20) + " MiB. " + remedy,
                     new Fault.LimitHit("limits.bytes-in-flight", maxBytes, bytes));
         }
-        return hold.tryResize(bytes < READY_BYTES ? 0 : bytes)
+        return hold.tryResize(chargedWindowBytes + (bytes < READY_BYTES ? 0 : bytes))
                 ? null
                 : Fault.of(
                         ErrorCode.OVERLOADED,
@@ -115,9 +168,7 @@ public final class AnswerMemory<Q, A> extends RefusableCall<Q, A> {
 
     @Override
     public synchronized void sendMessage(A message) {
-        int size = message instanceof FetchReply reply
-                ? reply.serializedSize()
-                : message instanceof MessageLite known ? known.getSerializedSize() : 0;
+        int size = sizeOf(message);
         releaseSent();
         if (size <= Admission.SMALL_BYTES || !hasRecords(message)) {
             unsentBytes += size;
@@ -125,7 +176,7 @@ public final class AnswerMemory<Q, A> extends RefusableCall<Q, A> {
             if (fault != null) {
                 // The handler has run, so it may have changed something.
                 refuse(new Fault(fault.code(), fault.message(), fault.resource(), Effect.UNKNOWN, fault.detail()));
-                hold.tryResize(unsentBytes - size);
+                hold.tryResize(chargedWindowBytes + unsentBytes - size);
                 return;
             }
         }
@@ -137,7 +188,7 @@ public final class AnswerMemory<Q, A> extends RefusableCall<Q, A> {
     }
 
     private static boolean hasRecords(Object message) {
-        return message instanceof FetchReply || message instanceof SubscribeResponse || message instanceof WorkResponse;
+        return message instanceof RecordsReply || message instanceof WorkResponse;
     }
 
     @Override
@@ -155,9 +206,11 @@ public final class AnswerMemory<Q, A> extends RefusableCall<Q, A> {
     }
 
     private synchronized void releaseSent() {
-        if (unsentBytes > 0 && isReady()) {
+        if ((unsentBytes > 0 || chargedWindowBytes > 0) && isReady()) {
             unsentBytes = 0;
-            hold.release();
+            chargedWindowBytes = windowBytes;
+            hold.tryResize(windowBytes);
+            hold.progress();
         }
     }
 

@@ -4,46 +4,36 @@ import io.millrace.error.FaultException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the partitions that are added to the topic of a subscription. Finding their start can block, so it runs on another
- * thread while the other partitions are read. Used by one thread at a time.
+ * Finds the partitions that are added to the topic of a subscription. The other partitions are read while their start
+ * is being found. Used by one thread at a time.
  */
 final class AddedPartitions {
     private final IntSupplier count;
-    private final Function<List<Integer>, List<SubscribedPartition>> start;
-    private final Executor blocking;
+    private final Function<List<Integer>, CompletableFuture<List<SubscribedPartition>>> start;
     private @Nullable CompletableFuture<List<SubscribedPartition>> starting;
 
     /** @param count returns the number of partitions that can be read now */
-    AddedPartitions(IntSupplier count, Function<List<Integer>, List<SubscribedPartition>> start, Executor blocking) {
+    AddedPartitions(IntSupplier count, Function<List<Integer>, CompletableFuture<List<SubscribedPartition>>> start) {
         this.count = count;
         this.start = start;
-        this.blocking = blocking;
     }
 
     /** Returns an instance for a subscription whose partitions are fixed. */
     static AddedPartitions none() {
-        return new AddedPartitions(() -> 0, numbers -> List.of(), Runnable::run);
+        return new AddedPartitions(() -> 0, numbers -> CompletableFuture.completedFuture(List.of()));
     }
 
     /** Begins to start the partitions from this number on, if there are any. */
     void look(int known) {
         int present = count.getAsInt();
-        if (starting != null || present <= known) {
-            return;
-        }
-        try {
-            starting = CompletableFuture.supplyAsync(
-                    () -> start.apply(IntStream.range(known, present).boxed().toList()), blocking);
-        } catch (RejectedExecutionException e) {
-            // The next call tries again.
+        if (starting == null && present > known) {
+            starting = start.apply(IntStream.range(known, present).boxed().toList());
         }
     }
 

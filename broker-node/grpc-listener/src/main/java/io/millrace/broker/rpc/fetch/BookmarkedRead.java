@@ -2,17 +2,14 @@ package io.millrace.broker.rpc.fetch;
 
 import io.millrace.replay.ReplayPlan;
 import io.millrace.v1.Bookmark;
-import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
-import io.millrace.v1.Mark;
 import io.millrace.v1.SubscribeResponse;
-import java.util.List;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Adds bookmarks, progress and heartbeats to the responses of a subscription. Used by one thread at a time. */
-final class BookmarkedRead implements StreamedRead<SubscribeResponse> {
+final class BookmarkedRead implements StreamedRead<SubscribeReply> {
     private final FetchSubscription subscription;
     private final ReplayPlan plan;
     private final Heartbeat heartbeat;
@@ -27,40 +24,31 @@ final class BookmarkedRead implements StreamedRead<SubscribeResponse> {
     }
 
     @Override
-    public @Nullable SubscribeResponse response(LongPredicate mayHold) {
-        SubscribeResponse records = subscription.response(mayHold);
-        List<SubscribedPartition> partitions = subscription.partitions();
+    public @Nullable SubscribeReply response(LongPredicate mayHold) {
+        SubscribeReply records = subscription.response(mayHold);
         Bookmark.Builder moved =
-                Bookmark.newBuilder().setMarkCount(partitions.size()).setTopicId(plan.topicId());
-        boolean isCaughtUp = true;
-        boolean startHasRisen = false;
-        for (SubscribedPartition partition : partitions) {
-            isCaughtUp &= partition.isCaughtUp();
-            startHasRisen |= partition.startHasRisen();
-            Mark mark = partition.newMark();
-            if (mark != null) {
-                moved.putMarks(partition.number(), mark);
-            }
-        }
+                Bookmark.newBuilder().setMarkCount(partitionCount()).setTopicId(plan.topicId());
+        subscription.newMarks(moved::putMarks);
+        PartitionSlice.Totals totals = subscription.totals();
+        boolean isCaughtUp = totals.isCaughtUp();
         boolean hasNews = moved.getMarksCount() > 0 || isCaughtUp != wasCaughtUp || heartbeat.isDue();
         if (records == null && !hasNews) {
             return null;
         }
-        SubscribeResponse.Builder response = records == null ? SubscribeResponse.newBuilder() : records.toBuilder();
+        SubscribeReply reply = records == null ? SubscribeReply.empty() : records;
+        SubscribeResponse.Builder response = reply.rest().toBuilder();
         if (isFirst) {
             response.setEnd(plan.end()).addAllWarnings(plan.warnings());
         }
-        if (startHasRisen && !hasReportedExpiry) {
+        if (totals.startHasRisen() && !hasReportedExpiry) {
             hasReportedExpiry = true;
             response.addWarnings(ReplayPlan.START_HAS_RISEN);
         }
         isFirst = false;
         wasCaughtUp = isCaughtUp;
         heartbeat.sent();
-        return response.setBookmark(moved)
-                .setRemaining(subscription.remaining())
-                .setCaughtUp(isCaughtUp)
-                .build();
+        return reply.with(
+                response.setBookmark(moved).setRemaining(totals.remaining()).setCaughtUp(isCaughtUp));
     }
 
     @Override
@@ -74,13 +62,28 @@ final class BookmarkedRead implements StreamedRead<SubscribeResponse> {
     }
 
     @Override
-    public FetchRequest next(int maxBytes, int maxWaitMillis) {
+    public @Nullable SliceFetch next(int maxBytes, int maxWaitMillis) {
         return subscription.next(maxBytes, maxWaitMillis);
     }
 
     @Override
-    public boolean take(FetchResponse answer) {
-        return subscription.take(answer);
+    public boolean take(SliceFetch fetch, FetchResponse answer) {
+        return subscription.take(fetch, answer);
+    }
+
+    @Override
+    public void repeat(SliceFetch fetch) {
+        subscription.repeat(fetch);
+    }
+
+    @Override
+    public int partitionCount() {
+        return subscription.partitionCount();
+    }
+
+    @Override
+    public boolean hasBacklog() {
+        return subscription.hasBacklog();
     }
 
     @Override

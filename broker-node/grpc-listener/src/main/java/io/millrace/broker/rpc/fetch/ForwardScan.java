@@ -10,8 +10,6 @@ import java.util.function.LongPredicate;
 
 /** Scans many partitions at once in offset order, and returns each match as soon as it is found. */
 record ForwardScan(SearchPlan plan, SearchSelection selection, RecordMessages messages) implements SearchScan {
-    private static final int PARTITIONS_AT_ONCE = 256;
-
     ForwardScan(SearchPlan plan, SearchSelection selection, long limit) {
         this(plan, selection, new RecordMessages(plan.topic().name(), selection, limit));
     }
@@ -57,7 +55,7 @@ record ForwardScan(SearchPlan plan, SearchSelection selection, RecordMessages me
                 .filter(one -> Objects.equals(plan.keyPartition(), one.number()))
                 .findAny()
                 .map(List::of)
-                .orElse(open.subList(0, Math.min(open.size(), PARTITIONS_AT_ONCE)));
+                .orElse(open.subList(0, Math.min(open.size(), PartitionSlice.MAX_PARTITIONS)));
     }
 
     @Override

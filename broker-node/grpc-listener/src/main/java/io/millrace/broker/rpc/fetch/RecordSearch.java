@@ -6,7 +6,6 @@ import io.millrace.management.wire.SearchLimits;
 import io.millrace.protocol.Faults;
 import io.millrace.schemas.decode.RecordDecoder;
 import io.millrace.v1.FetchPart;
-import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
 import io.millrace.v1.FetchResult;
 import io.millrace.v1.PartitionRange;
@@ -38,8 +37,7 @@ final class RecordSearch implements StreamedRead<SearchResponse> {
     private final long totalOffsets;
 
     private List<SubscribedPartition> partitions = List.of();
-    private FetchSubscription reading;
-    private FetchRequest asked = FetchRequest.getDefaultInstance();
+    private final FetchSubscription reading;
     private long scannedBytes;
     private long progressDueNanos;
     private boolean isDone;
@@ -84,11 +82,8 @@ final class RecordSearch implements StreamedRead<SearchResponse> {
                 .filter(PartitionRange::hasTo)
                 .mapToLong(range -> range.getTo() - range.getFrom())
                 .sum();
-        this.reading = nextReading();
-    }
-
-    private FetchSubscription nextReading() {
-        return new FetchSubscription(plan.topic(), "", partitions, AddedPartitions.none(), scan.messages(), deadlines);
+        this.reading =
+                new FetchSubscription(plan.topic(), "", partitions, AddedPartitions.none(), scan.messages(), deadlines);
     }
 
     @Override
@@ -153,33 +148,41 @@ final class RecordSearch implements StreamedRead<SearchResponse> {
     }
 
     @Override
-    public FetchRequest next(int usualBytes, int maxWaitMillis) {
+    public @Nullable SliceFetch next(int usualBytes, int maxWaitMillis) {
         if (reading.isDone()) {
+            partitions.forEach(reading::remove);
             partitions = scan.nextPartitions();
-            reading = nextReading();
+            partitions.forEach(reading::add);
         }
-        asked = reading.next((int) Math.max(1, Math.min(scan.readBytes(), maxBytes - scannedBytes)), maxWaitMillis);
-        return asked;
+        return reading.next((int) Math.max(1, Math.min(scan.readBytes(), maxBytes - scannedBytes)), maxWaitMillis);
     }
 
     @Override
-    public boolean take(FetchResponse answer) {
+    public void repeat(SliceFetch fetch) {
+        reading.repeat(fetch);
+    }
+
+    @Override
+    public int partitionCount() {
+        return plan.partitions().size();
+    }
+
+    @Override
+    public boolean take(SliceFetch fetch, FetchResponse answer) {
         if (request.getFollow()) {
             decoder.refresh();
         }
         FetchResponse.Builder rest = FetchResponse.newBuilder();
         for (FetchResult result : answer.getResultsList()) {
             scannedBytes += result.getBatches().size();
-            FetchPart part = asked.getParts(result.getPart());
+            FetchPart part = fetch.request().getParts(result.getPart());
             long logStart = result.getError().getLogStart();
             if (logStart > part.getOffset()) { // retention has overtaken the search
-                partitions.stream()
-                        .filter(one -> one.number() == part.getPartition())
-                        .forEach(one -> one.readUpTo(logStart, -1));
+                fetch.partitions().get(result.getPart()).readUpTo(logStart, -1);
             } else {
                 rest.addResults(result);
             }
         }
-        return reading.take(rest.build());
+        return reading.take(fetch, rest.build());
     }
 }

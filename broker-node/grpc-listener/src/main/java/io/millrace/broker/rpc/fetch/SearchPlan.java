@@ -27,7 +27,7 @@ record SearchPlan(
         @Nullable Integer keyPartition,
         boolean hasDeleted) {
 
-    /** Blocks while it queries the leaders. */
+    /** Queries the leaders. */
     static SearchPlan of(Topic topic, SearchRequest request, SubscribeStart offsets) {
         Integer keyPartition = request.hasKey() && topic.placement() != Placement.CLIENT
                 ? new RecordRouter(topic).partitionOfKey(request.getKey().toByteArray())

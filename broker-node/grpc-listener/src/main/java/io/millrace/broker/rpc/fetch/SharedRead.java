@@ -12,12 +12,10 @@ import io.millrace.member.PartitionId;
 import io.millrace.member.Progress;
 import io.millrace.member.Standing;
 import io.millrace.time.Backoff;
-import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
 import io.millrace.v1.PositionResult;
 import io.millrace.v1.ReadRequest;
 import io.millrace.v1.SubscribeResponse;
-import io.millrace.v1.SubscribedRecord;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -40,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Used by one thread at a time. Other threads pass their results as {@link #events}.
  */
-final class SharedRead implements StreamedRead<SubscribeResponse> {
+final class SharedRead implements StreamedRead<SubscribeReply> {
     private static final int DEFAULT_UNCOMMITTED = 1_000;
 
     /** The uncommitted records are divided into this many responses, so that the client need not wait for the next. */
@@ -277,24 +275,24 @@ final class SharedRead implements StreamedRead<SubscribeResponse> {
     }
 
     @Override
-    public @Nullable SubscribeResponse response(LongPredicate mayHold) {
+    public @Nullable SubscribeReply response(LongPredicate mayHold) {
         messages().limitTo(Math.min(room(), Math.max(1, maxUncommitted / RESPONSES_IN_FLIGHT)));
-        SubscribeResponse records = subscription.response(mayHold);
+        SubscribeReply records = subscription.response(mayHold);
         if (records == null && !heartbeat.isDue()) {
             return null;
         }
         heartbeat.sent();
-        SubscribeResponse.Builder response = records == null ? SubscribeResponse.newBuilder() : records.toBuilder();
+        SubscribeReply reply = records == null ? SubscribeReply.empty() : records;
+        SubscribeResponse.Builder response = reply.rest().toBuilder();
         long now = nanos.getAsLong();
-        response.getRecordsList().stream()
-                .collect(Collectors.groupingBy(SubscribedRecord::getPartition))
-                .forEach((number, some) -> Objects.requireNonNull(claimed.get(number))
-                        .sent(some.get(some.size() - 1).getOffset() + 1, some.size(), now));
+        for (WireRecords.Run run : reply.records().runs()) {
+            Objects.requireNonNull(claimed.get(run.partition())).sent(run.end(), run.records(), now);
+        }
         pollCommits();
         if (records == null) {
             addWarnings(response, now);
         }
-        return response.setRemaining(subscription.remaining()).build();
+        return reply.with(response.setRemaining(subscription.remaining()));
     }
 
     private void addWarnings(SubscribeResponse.Builder response, long now) {
@@ -318,17 +316,28 @@ final class SharedRead implements StreamedRead<SubscribeResponse> {
 
     @Override
     public boolean wantsFetch() {
-        return !subscription.partitions().isEmpty() && room() > 0;
+        return subscription.partitionCount() > 0 && room() > 0;
     }
 
     @Override
-    public FetchRequest next(int maxBytes, int maxWaitMillis) {
+    public @Nullable SliceFetch next(int maxBytes, int maxWaitMillis) {
         return subscription.next(maxBytes, maxWaitMillis);
     }
 
     @Override
-    public boolean take(FetchResponse answer) {
+    public void repeat(SliceFetch fetch) {
+        subscription.repeat(fetch);
+    }
+
+    @Override
+    public int partitionCount() {
+        return claimed.size();
+    }
+
+    @Override
+    public boolean take(SliceFetch fetch, FetchResponse answer) {
         return subscription.take(
+                fetch,
                 answer,
                 (partition, fault) -> isFenced(
                         Objects.requireNonNull(claimed.get(partition.number())).duty(), fault));

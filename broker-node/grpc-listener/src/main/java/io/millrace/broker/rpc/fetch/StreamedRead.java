@@ -1,6 +1,5 @@
 package io.millrace.broker.rpc.fetch;
 
-import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
@@ -21,11 +20,23 @@ interface StreamedRead<R> {
     /** Whether the call ends, once there is no further response. */
     boolean isDone();
 
-    /** Returns the next fetch, or throws the fault that has ended the read. */
-    FetchRequest next(int maxBytes, int maxWaitMillis);
+    /** Returns a fetch to start, or null if there is none now. Throws the fault that has ended the read. */
+    @Nullable
+    SliceFetch next(int maxBytes, int maxWaitMillis);
 
-    /** Takes the answer to the last fetch. False: it has only temporary errors; retry after a pause. */
-    boolean take(FetchResponse answer);
+    /** Takes an answer, when no earlier batches are left. False: it has only temporary errors; retry after a pause. */
+    boolean take(SliceFetch fetch, FetchResponse answer);
+
+    /** Notes that the answer of a fetch was discarded. */
+    void repeat(SliceFetch fetch);
+
+    /** Returns the number of partitions whose state is kept. */
+    int partitionCount();
+
+    /** Whether more records are known to be readable. {@link #next} is then also called while batches are left. */
+    default boolean hasBacklog() {
+        return false;
+    }
 
     /** Returns how often {@link #response} is called while a fetch waits; 0: never. */
     default long tickMillis() {
@@ -36,8 +47,8 @@ interface StreamedRead<R> {
     default void open(Runnable wake) {}
 
     /**
-     * Does the work that must not wait for a slow client. Returns whether there are new partitions, so that a waiting fetch
-     * is to be replaced.
+     * Does the work that must not wait for a slow client. Returns whether there are new partitions, so that the unsent
+     * batches are to be discarded.
      */
     default boolean update() {
         return false;

@@ -48,7 +48,7 @@ record SubscribeStart(
     /** The partitions of a subscription, at their start. */
     record Started(ReplayPlan plan, List<SubscribedPartition> partitions) {}
 
-    /** Blocks as the calls do, and throws the first partition's fault, if any. */
+    /** Makes the calls, and throws the first partition's fault, if any. */
     Started of(Topic topic, ReadRequest request, List<Integer> numbers) {
         SubscribeRequest base = request.getBase();
         ReplayPlanner planner = new ReplayPlanner(
@@ -74,7 +74,7 @@ record SubscribeStart(
                         .toList());
     }
 
-    /** Starts partitions that were added to the topic, at their first offset or else the group's. Blocks as {@link #of} does. */
+    /** Starts partitions that were added to the topic, at their first offset or else the group's. */
     List<SubscribedPartition> added(SubscribeRequest request, List<Integer> numbers) {
         Map<Integer, ClaimResult> claimed =
                 claim(request.toBuilder().clearFrom().build(), numbers);

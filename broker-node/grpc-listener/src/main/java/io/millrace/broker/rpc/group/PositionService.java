@@ -61,11 +61,8 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
     }
 
     /** Claims partitions for the call that runs on this thread. */
-    public ClaimResponse claim(ClaimRequest request) {
-        Forwarding others = others();
-        return others == null
-                ? claimHere(request)
-                : others.call(SplitCalls.CLAIM, request, deadlines.ofCall(), this::claimHere);
+    public CompletableFuture<ClaimResponse> claim(ClaimRequest request) {
+        return others() == null ? CompletableFuture.completedFuture(claimHere(request)) : claimAtLeaders(request);
     }
 
     private ClaimResponse claimHere(ClaimRequest request) {

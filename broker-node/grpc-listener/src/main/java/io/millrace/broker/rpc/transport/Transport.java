@@ -78,6 +78,7 @@ public final class Transport implements ServerInterceptor {
     private final ConnectionBuffers answers;
     private final FairExecutor threads;
     private final FairExecutor listThreads;
+    private final FairExecutor relayedThreads;
     private final String consoleKey;
 
     /** @param maxParsedBytes see {@link ParsedSize} */
@@ -99,6 +100,7 @@ public final class Transport implements ServerInterceptor {
         this.limits = new Limits(settings.maxBatchBytes() + MESSAGE_OVERHEAD_BYTES, ParsedSize.limitBytes(admission));
         this.threads = new FairExecutor(frontEnd.calls(), MAX_RUNNING_TASKS);
         this.listThreads = new FairExecutor(frontEnd.calls(), MAX_RUNNING_LISTS);
+        this.relayedThreads = new FairExecutor(frontEnd.relayedCalls(), MAX_RUNNING_TASKS);
         long bufferBytes = ThisJvm.memory().connectionBufferBytes();
         this.calls = buffers(bufferBytes, 2 * Admission.SMALL_BYTES);
         this.requests = buffers(bufferBytes, StreamWindow.INITIAL_BYTES + Admission.SMALL_BYTES);
@@ -188,7 +190,16 @@ public final class Transport implements ServerInterceptor {
      */
     public static Executor listExecutorOfCurrentCall(Executor otherwise) {
         InboundStream stream = STREAM.get();
-        return stream == null ? otherwise : stream.useListExecutor();
+        return stream == null ? otherwise : stream.use(stream.accounts().listExecutor());
+    }
+
+    /**
+     * As {@link #listExecutorOfCurrentCall}, for a call of another broker. A thread there may wait for it, so in the pool of
+     * the clients' calls two brokers could wait for each other.
+     */
+    public static Executor relayedExecutorOfCurrentCall(Executor otherwise) {
+        InboundStream stream = STREAM.get();
+        return stream == null ? otherwise : stream.use(stream.accounts().relayedExecutor());
     }
 
     @Override
@@ -208,7 +219,12 @@ public final class Transport implements ServerInterceptor {
 
     RequestFrames.Accounts newAccounts() {
         return new RequestFrames.Accounts(
-                calls.account(), requests.account(), answers.account(), threads.newQueue(), listThreads.newQueue());
+                calls.account(),
+                requests.account(),
+                answers.account(),
+                threads.newQueue(),
+                listThreads.newQueue(),
+                relayedThreads.newQueue());
     }
 
     boolean isOfConsole(Http2Headers headers) {

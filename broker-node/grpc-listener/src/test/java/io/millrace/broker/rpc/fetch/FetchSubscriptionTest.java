@@ -19,6 +19,7 @@ import io.millrace.record.BatchHeader;
 import io.millrace.record.Compression;
 import io.millrace.record.RecordHeader;
 import io.millrace.schemas.decode.RecordDecoder;
+import io.millrace.testing.Seeds;
 import io.millrace.v1.CommitPart;
 import io.millrace.v1.FetchPart;
 import io.millrace.v1.FetchRequest;
@@ -31,14 +32,17 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -58,6 +62,7 @@ final class FetchSubscriptionTest {
             Map.of());
 
     private final AtomicLong nanos = new AtomicLong();
+    private @Nullable SliceFetch asked;
 
     private FetchSubscription subscription(RecordMessages messages, SubscribedPartition... partitions) {
         return new FetchSubscription(
@@ -67,6 +72,15 @@ final class FetchSubscriptionTest {
                 AddedPartitions.none(),
                 messages,
                 new Deadlines(Duration.ofSeconds(30), nanos::get));
+    }
+
+    private FetchRequest ask(StreamedRead<?> read) {
+        asked = read.next(1_000, 10);
+        return asked().request();
+    }
+
+    private SliceFetch asked() {
+        return Objects.requireNonNull(asked);
     }
 
     private static RecordMessages all() {
@@ -141,18 +155,19 @@ final class FetchSubscriptionTest {
     @Test
     void goesOnWhereItWasWhileLeadersChange() {
         FetchSubscription subscription = subscription(all(), endless(0, 5));
-        assertThat(subscription.next(1_000, 10).getParts(0).getOffset()).isEqualTo(5);
+        assertThat(ask(subscription).getParts(0).getOffset()).isEqualTo(5);
         // A batch may begin below what was asked for.
-        assertThat(subscription.take(answer(found(0, batch(3, 4))))).isTrue();
+        assertThat(subscription.take(asked(), answer(found(0, batch(3, 4))))).isTrue();
         assertThat(offsets(sent(subscription))).containsExactly(5L, 6L);
 
         for (ErrorCode passing : List.of(ErrorCode.NOT_LEADER, ErrorCode.SHARD_UNAVAILABLE, ErrorCode.STOPPING)) {
-            assertThat(subscription.next(1_000, 10).getParts(0).getOffset()).isEqualTo(7);
-            assertThat(subscription.take(answer(failed(0, passing, null)))).isFalse();
+            assertThat(ask(subscription).getParts(0).getOffset()).isEqualTo(7);
+            assertThat(subscription.take(asked(), answer(failed(0, passing, null))))
+                    .isFalse();
             nanos.addAndGet(Duration.ofSeconds(9).toNanos());
         }
-        subscription.next(1_000, 10);
-        assertThat(subscription.take(answer(found(0, batch(7, 1))))).isTrue();
+        ask(subscription);
+        assertThat(subscription.take(asked(), answer(found(0, batch(7, 1))))).isTrue();
         assertThat(offsets(sent(subscription))).containsExactly(7L);
     }
 
@@ -161,31 +176,31 @@ final class FetchSubscriptionTest {
     void waitsWhereALeaderEndsBeforeWhatWasRead() {
         FetchSubscription subscription = subscription(all(), endless(0, 0));
         FetchResult behind = failed(0, ErrorCode.OFFSET_OUT_OF_RANGE, new Fault.OffsetRange(0, 2, 0, 0));
-        subscription.next(1_000, 10);
-        assertThat(subscription.take(answer(found(0, batch(0, 3))))).isTrue();
+        ask(subscription);
+        assertThat(subscription.take(asked(), answer(found(0, batch(0, 3))))).isTrue();
         assertThat(offsets(sent(subscription))).containsExactly(0L, 1L, 2L);
-        subscription.next(1_000, 10);
-        assertThat(subscription.take(answer(behind))).isFalse();
-        assertThat(subscription.next(1_000, 10).getParts(0).getOffset()).isEqualTo(3);
+        ask(subscription);
+        assertThat(subscription.take(asked(), answer(behind))).isFalse();
+        assertThat(ask(subscription).getParts(0).getOffset()).isEqualTo(3);
         nanos.addAndGet(Duration.ofSeconds(31).toNanos());
-        subscription.take(answer(behind));
+        subscription.take(asked(), answer(behind));
         assertEndsWith(subscription, ErrorCode.OFFSET_OUT_OF_RANGE);
 
         FetchSubscription beyond = subscription(all(), endless(0, 3));
-        beyond.next(1_000, 10);
-        beyond.take(answer(behind));
+        ask(beyond);
+        beyond.take(asked(), answer(behind));
         assertEndsWith(beyond, ErrorCode.OFFSET_OUT_OF_RANGE);
     }
 
     @Test
     void givesUpWhatStaysUnreadable() {
         FetchSubscription subscription = subscription(all(), endless(0, 0));
-        subscription.next(1_000, 10);
-        assertThat(subscription.take(answer(failed(0, ErrorCode.SHARD_UNAVAILABLE, null))))
+        ask(subscription);
+        assertThat(subscription.take(asked(), answer(failed(0, ErrorCode.SHARD_UNAVAILABLE, null))))
                 .isFalse();
         nanos.addAndGet(Duration.ofSeconds(31).toNanos());
-        subscription.next(1_000, 10);
-        subscription.take(answer(failed(0, ErrorCode.SHARD_UNAVAILABLE, null)));
+        ask(subscription);
+        subscription.take(asked(), answer(failed(0, ErrorCode.SHARD_UNAVAILABLE, null)));
         assertEndsWith(subscription, ErrorCode.SHARD_UNAVAILABLE);
     }
 
@@ -194,9 +209,9 @@ final class FetchSubscriptionTest {
         for (FetchResult error : List.of(
                 failed(0, ErrorCode.NOT_LEADER, new Fault.Leader("elsewhere", 1)), failed(0, ErrorCode.FENCED, null))) {
             FetchSubscription subscription = subscription(all(), endless(0, 0), endless(1, 0));
-            FetchRequest request = subscription.next(1_000, 10);
+            FetchRequest request = ask(subscription);
             int other = 1 - error.getPart();
-            assertThat(subscription.take(answer(error, found(other, batch(0, 2)))))
+            assertThat(subscription.take(asked(), answer(error, found(other, batch(0, 2)))))
                     .isTrue();
             List<SubscribeResponse> sent = sent(subscription);
             assertThat(offsets(sent)).containsExactly(0L, 1L);
@@ -206,17 +221,17 @@ final class FetchSubscriptionTest {
         }
     }
 
-    private static void assertEndsWith(FetchSubscription subscription, ErrorCode code) {
+    private void assertEndsWith(FetchSubscription subscription, ErrorCode code) {
         assertThatExceptionOfType(FaultException.class)
-                .isThrownBy(() -> subscription.next(1_000, 10))
+                .isThrownBy(() -> ask(subscription))
                 .satisfies(e -> assertThat(e.fault().code()).isEqualTo(code));
     }
 
     @Test
     void endsBehindAsManyRecordsAsAreWanted() {
         FetchSubscription subscription = subscription(new RecordMessages("t", List.of(), true, 3), endless(4, 0));
-        subscription.next(1_000, 10);
-        subscription.take(answer(found(0, batch(0, 2), batch(2, 5))));
+        ask(subscription);
+        subscription.take(asked(), answer(found(0, batch(0, 2), batch(2, 5))));
         List<SubscribeResponse> sent = sent(subscription);
         assertThat(offsets(sent)).containsExactly(0L, 1L, 2L);
         assertThat(sent.get(sent.size() - 1).getPositions(0).getPosition()).isEqualTo(3);
@@ -232,8 +247,8 @@ final class FetchSubscriptionTest {
                 false,
                 Long.MAX_VALUE);
         FetchSubscription subscription = subscription(even, endless(4, 0));
-        subscription.next(1_000, 10);
-        subscription.take(answer(found(0, batch(0, 4), batch(4, 1))));
+        ask(subscription);
+        subscription.take(asked(), answer(found(0, batch(0, 4), batch(4, 1))));
         List<SubscribeResponse> sent = sent(subscription);
         assertThat(offsets(sent)).containsExactly(0L, 2L, 4L);
         assertThat(sent.get(0).getRecordsList()).allSatisfy(record -> {
@@ -242,8 +257,8 @@ final class FetchSubscriptionTest {
             assertThat(record.getHeaders(0).getValue().toStringUtf8()).isEqualTo("true");
         });
 
-        subscription.next(1_000, 10);
-        subscription.take(answer(found(0, batch(5, 1))));
+        ask(subscription);
+        subscription.take(asked(), answer(found(0, batch(5, 1))));
         assertThat(sent(subscription))
                 .containsExactly(SubscribeResponse.newBuilder()
                         .addPositions(CommitPart.newBuilder()
@@ -261,10 +276,10 @@ final class FetchSubscriptionTest {
     @Test
     void sendsWhatLiesBeforeABatchThatCannotBeUnpacked() {
         FetchSubscription subscription = subscription(all(), endless(0, 0));
-        subscription.next(1_000, 10);
+        ask(subscription);
         ByteBuffer damaged = batch(2, 1);
         damaged.put(damaged.limit() - 1, (byte) 99);
-        subscription.take(answer(found(0, batch(0, 2), damaged)));
+        subscription.take(asked(), answer(found(0, batch(0, 2), damaged)));
         SubscribeResponse first = next(subscription);
         assertThat(offsets(List.of(first))).containsExactly(0L, 1L);
         assertThat(first.getPositions(0).getPosition()).isEqualTo(2);
@@ -281,14 +296,14 @@ final class FetchSubscriptionTest {
         FetchSubscription subscription = subscription(all(), partitions);
         List<Integer> first = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            List<FetchPart> parts = subscription.next(1_000, 10).getPartsList();
+            List<FetchPart> parts = ask(subscription).getPartsList();
             assertThat(parts).extracting(FetchPart::getPartition).containsExactlyInAnyOrder(1, 2);
             first.add(parts.get(0).getPartition());
-            subscription.take(answer());
+            subscription.take(asked(), answer());
         }
         assertThat(first).contains(1, 2);
-        subscription.next(1_000, 10);
-        subscription.take(answer(found(0, batch(0, 5)), found(1, batch(0, 5))));
+        ask(subscription);
+        subscription.take(asked(), answer(found(0, batch(0, 5)), found(1, batch(0, 5))));
         assertThat(offsets(sent(subscription))).containsExactlyInAnyOrder(0L, 0L, 1L);
         assertThat(subscription.isDone()).isTrue();
     }
@@ -296,15 +311,106 @@ final class FetchSubscriptionTest {
     @Test
     void splitsWhatIsLargeAndForgetsWhatIsDropped() {
         FetchSubscription subscription = subscription(all(), endless(0, 0));
-        subscription.next(1_000, 10);
-        subscription.take(answer(found(0, batch(0, 10_000))));
+        ask(subscription);
+        subscription.take(asked(), answer(found(0, batch(0, 10_000))));
         SubscribeResponse message = next(subscription);
         int sent = message.getRecordsCount();
         assertThat(sent).isBetween(1_000, 9_000);
         assertThat(message.getPositions(0).getPosition()).isEqualTo(sent);
         subscription.messages().clear();
         assertThat(subscription.messages().next(bytes -> true)).isNull();
-        assertThat(subscription.next(1_000, 10).getParts(0).getOffset()).isEqualTo(sent);
+        assertThat(ask(subscription).getParts(0).getOffset()).isEqualTo(sent);
+    }
+
+    @Test
+    void aRecordCausesAFetchOfItsSliceOnly() {
+        FetchSubscription subscription = subscription(
+                all(),
+                IntStream.range(0, 10_000)
+                        .mapToObj(number -> endless(number, 0))
+                        .toArray(SubscribedPartition[]::new));
+        List<SliceFetch> waiting = Stream.generate(() -> subscription.next(1_000, 10))
+                .takeWhile(Objects::nonNull)
+                .toList();
+        assertThat(waiting)
+                .flatExtracting(SliceFetch::partitions)
+                .hasSize(10_000)
+                .doesNotHaveDuplicates();
+        subscription.newMarks((number, mark) -> {});
+
+        subscription.take(waiting.get(7), answer(found(3, batch(0, 1))));
+
+        int number = next(subscription).getRecords(0).getPartition();
+        List<Integer> moved = new ArrayList<>();
+        subscription.newMarks((each, mark) -> moved.add(each));
+        assertThat(moved).containsExactly(number);
+        assertThat(ask(subscription).getPartsList())
+                .hasSize(PartitionSlice.MAX_PARTITIONS)
+                .anyMatch(part -> part.getPartition() == number && part.getOffset() == 1);
+        assertThat(subscription.next(1_000, 10)).isNull();
+    }
+
+    @Test
+    void aFetchAheadContinuesAfterTheUnsentBatchesAndIsReplacedIfTheyAreDiscarded() {
+        FetchSubscription subscription = subscription(all(), endless(0, 0));
+        ask(subscription);
+        subscription.take(asked(), answer(found(0, batch(0, 2), batch(2, 3))));
+        FetchPart ahead = ask(subscription).getParts(0);
+        assertThat(ahead.getOffset()).isEqualTo(5);
+        assertThat(ahead.getLastEpoch()).isEqualTo(3);
+
+        subscription.messages().clear();
+
+        assertThat(ask(subscription).getParts(0).getOffset()).isZero();
+    }
+
+    @Seeds(200)
+    void sendsEachRecordOnceWhateverIsFetchedAheadOrDiscarded(long seed) {
+        Random random = new Random(seed);
+        int count = 1 + random.nextInt(random.nextBoolean() ? 3 : 3 * PartitionSlice.MAX_PARTITIONS);
+        int end = 1 + random.nextInt(9);
+        FetchSubscription subscription = subscription(
+                all(),
+                IntStream.range(0, count)
+                        .mapToObj(number -> new SubscribedPartition(number, 0, 0, end))
+                        .toArray(SubscribedPartition[]::new));
+        subscription.messages().setMessageBytes(1 + random.nextInt(40 * count));
+        Map<PartitionSlice, SliceFetch> pending = new LinkedHashMap<>();
+        long[] next = new long[count];
+        for (int step = 0; !subscription.isDone(); step++) {
+            assertThat(step).as("steps without reaching the end").isLessThan(100_000);
+            int action = random.nextInt(10);
+            if (action < 3) {
+                SliceFetch fetch = subscription.next(1_000, 10);
+                if (fetch != null) {
+                    pending.put(fetch.slice(), fetch);
+                }
+            } else if (action == 3) {
+                subscription.messages().clear();
+            } else if (subscription.messages().hasBatches()) {
+                SubscribeResponse message = subscription.messages().next(bytes -> true);
+                for (SubscribedRecord record :
+                        message == null ? List.<SubscribedRecord>of() : message.getRecordsList()) {
+                    assertThat(record.getOffset()).isEqualTo(next[record.getPartition()]++);
+                }
+            } else if (!pending.isEmpty()) {
+                SliceFetch fetch = List.copyOf(pending.values()).get(random.nextInt(pending.size()));
+                pending.remove(fetch.slice());
+                if (action == 4) {
+                    subscription.repeat(fetch);
+                } else {
+                    subscription.take(fetch, batchesOfThree(fetch.request(), random));
+                }
+            }
+        }
+        assertThat(next).containsOnly(end);
+    }
+
+    private static FetchResponse batchesOfThree(FetchRequest request, Random random) {
+        return answer(IntStream.range(0, request.getPartsCount())
+                .filter(part -> random.nextInt(4) > 0)
+                .mapToObj(part -> found(part, batch(request.getParts(part).getOffset() / 3 * 3, 3)))
+                .toArray(FetchResult[]::new));
     }
 
     private RecordSearch search() {
@@ -325,16 +431,16 @@ final class FetchSubscriptionTest {
     @Test
     void aSearchContinuesAtTheLogStartAfterRetentionHasOvertakenIt() {
         RecordSearch search = search();
-        search.next(1_000, 10);
-        search.take(answer(failed(0, ErrorCode.OFFSET_OUT_OF_RANGE, new Fault.OffsetRange(40, 100, 0, 40))));
-        assertThat(search.next(1_000, 10).getParts(0).getOffset()).isEqualTo(40);
+        ask(search);
+        search.take(asked(), answer(failed(0, ErrorCode.OFFSET_OUT_OF_RANGE, new Fault.OffsetRange(40, 100, 0, 40))));
+        assertThat(ask(search).getParts(0).getOffset()).isEqualTo(40);
     }
 
     @Test
     void aSearchDoesNotSkipDamagedRecords() {
         RecordSearch search = search();
-        search.next(1_000, 10);
-        search.take(answer(failed(0, ErrorCode.CORRUPT, new Fault.CorruptRange(0, 10))));
-        assertThatThrownBy(() -> search.next(1_000, 10)).isInstanceOf(FaultException.class);
+        ask(search);
+        search.take(asked(), answer(failed(0, ErrorCode.CORRUPT, new Fault.CorruptRange(0, 10))));
+        assertThatThrownBy(() -> ask(search)).isInstanceOf(FaultException.class);
     }
 }

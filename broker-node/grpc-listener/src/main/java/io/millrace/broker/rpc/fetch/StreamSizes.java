@@ -1,0 +1,65 @@
+package io.millrace.broker.rpc.fetch;
+
+import com.google.common.primitives.Longs;
+import io.millrace.broker.clean.Erasures;
+
+/**
+ * The sizes of a stream's reads, messages and send window. They grow while the answers are large and the client takes them
+ * quickly, so a stream that follows the log or has a slow client stays small. Pure.
+ */
+final class StreamSizes {
+    static final int MIN_READ_BYTES = 256 << 10;
+
+    private static final int MAX_READ_BYTES = 2 << 20;
+
+    /** Each read at another broker takes a round trip. A larger answer would not fit Linux's socket buffer, and take two. */
+    private static final int MAX_REMOTE_READ_BYTES = 3 << 20;
+
+    private static final int MAX_MESSAGE_BYTES = 512 << 10;
+
+    /** An answer waits while the one before it is sent, and both have to be sent before it expires. */
+    private static final long QUICK_NANOS = Erasures.MAX_UNSENT_TIME.toNanos() / 4;
+
+    /** Is lowered while the client is slow. */
+    private int ceilingBytes = MAX_REMOTE_READ_BYTES;
+
+    private int readBytes = MIN_READ_BYTES;
+
+    /** Notes the answer that is sent next. */
+    void answered(long bytes, boolean isRemote) {
+        int most = Math.min(ceilingBytes, isRemote ? MAX_REMOTE_READ_BYTES : MAX_READ_BYTES);
+        readBytes = (int) Longs.constrainToRange(8 * bytes, MIN_READ_BYTES, most);
+    }
+
+    /** Notes that an answer was sent completely within this time. */
+    void sent(long bytes, long nanos) {
+        if (nanos <= QUICK_NANOS) {
+            ceilingBytes = (int) Longs.constrainToRange(8 * bytes, ceilingBytes, MAX_REMOTE_READ_BYTES);
+        } else if (nanos > 2 * QUICK_NANOS) {
+            ceilingBytes = Math.max(MIN_READ_BYTES, ceilingBytes / 2);
+        }
+    }
+
+    /** Notes that records were discarded, and have to be read again. */
+    void discarded() {
+        ceilingBytes = MIN_READ_BYTES;
+        readBytes = MIN_READ_BYTES;
+    }
+
+    boolean hasGrown() {
+        return readBytes > MIN_READ_BYTES;
+    }
+
+    int readBytes() {
+        return readBytes;
+    }
+
+    int messageBytes() {
+        return (int) Longs.constrainToRange(readBytes / 4, RecordMessages.MESSAGE_BYTES, MAX_MESSAGE_BYTES);
+    }
+
+    /** Returns how much the connection should accept without waiting for the client. The encoded records exceed their batches. */
+    int windowBytes() {
+        return readBytes / 3 * 4;
+    }
+}

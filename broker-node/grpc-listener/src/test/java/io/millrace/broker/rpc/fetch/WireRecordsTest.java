@@ -1,0 +1,134 @@
+package io.millrace.broker.rpc.fetch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.primitives.Bytes;
+import io.grpc.Drainable;
+import io.millrace.record.BatchBuilder;
+import io.millrace.record.BatchHeader;
+import io.millrace.record.Compression;
+import io.millrace.record.RecordHeader;
+import io.millrace.testing.Seeds;
+import io.millrace.v1.SubscribeResponse;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+final class WireRecordsTest {
+    private static final List<Compression> CODECS = List.of(Compression.values());
+    private static final List<String> NAMES = List.of("", "a", "größe", "\uD83D\uDE00", "n".repeat(200));
+
+    @Seeds(100)
+    void encodedRecordsEqualThoseOfTheBuilder(long seed) throws IOException {
+        Random random = new Random(seed);
+        List<SubscriptionFilter> filters =
+                random.nextInt(4) == 0 ? List.of(new SubscriptionFilter("a", Set.of())) : List.of();
+        boolean hasValues = random.nextInt(4) > 0;
+        long limit = random.nextInt(4) == 0 ? 1 + random.nextInt(100) : Long.MAX_VALUE;
+        RecordMessages built = new RecordMessages("t", filters, hasValues, limit);
+        RecordMessages encoded = new RecordMessages("t", filters, hasValues, limit);
+        for (int number : new int[] {0, 1 + random.nextInt(127), 128 + random.nextInt(100_000)}) {
+            long first = random.nextBoolean() ? 0 : random.nextLong() >>> (2 + random.nextInt(60));
+            ByteBuffer batches = batches(first, random);
+            long from = first + random.nextInt(2);
+            built.add(new SubscribedPartition(number, 0, from, Long.MAX_VALUE), batches);
+            encoded.add(new SubscribedPartition(number, 0, from, Long.MAX_VALUE), batches);
+        }
+
+        List<SubscribeResponse> sent = drain(encoded);
+
+        assertThat(sent).isNotEmpty();
+        assertThat(sent.stream().flatMap(each -> each.getRecordsList().stream()))
+                .containsExactlyElementsOf(Stream.generate(() -> built.next(bytes -> true))
+                        .takeWhile(Objects::nonNull)
+                        .flatMap(each -> each.getRecordsList().stream())
+                        .toList());
+    }
+
+    @Test
+    void aHeaderNameThatIsNotUtf8CanBeParsed() throws IOException {
+        BatchBuilder builder = new BatchBuilder(100);
+        builder.append(1, null, null, List.of(new RecordHeader("name", null)));
+        ByteBuffer built = builder.build(Compression.NONE);
+        byte[] batch = new byte[built.remaining()];
+        built.get(batch);
+        batch[Bytes.indexOf(batch, "name".getBytes(StandardCharsets.UTF_8))] = (byte) 0xFF;
+        CRC32C crc = new CRC32C();
+        crc.update(batch, 21, batch.length - 21);
+        RecordMessages messages = new RecordMessages("t", List.of(), true, Long.MAX_VALUE);
+        messages.add(new SubscribedPartition(0, 0, 0, 1), ByteBuffer.wrap(batch).putInt(17, (int) crc.getValue()));
+
+        assertThat(drain(messages).get(0).getRecords(0).getHeaders(0).getKey()).isEqualTo("\uFFFDame");
+    }
+
+    /** Returns what a client receives, and checks that the builder would have written the same bytes. */
+    private static List<SubscribeResponse> drain(RecordMessages messages) throws IOException {
+        List<SubscribeResponse> sent = new ArrayList<>();
+        for (SubscribeReply reply = messages.nextEncoded(bytes -> true);
+                reply != null;
+                reply = messages.nextEncoded(bytes -> true)) {
+            int counted = reply.records().runs().stream()
+                    .mapToInt(WireRecords.Run::records)
+                    .sum();
+            InputStream stream = new SubscribeReplies().stream(reply);
+            int announced = stream.available();
+            ByteArrayOutputStream wire = new ByteArrayOutputStream();
+            assertThat(((Drainable) stream).drainTo(wire)).isEqualTo(announced).isEqualTo(wire.size());
+            SubscribeResponse parsed = SubscribeResponse.parseFrom(wire.toByteArray());
+            assertThat(parsed.toByteArray()).isEqualTo(wire.toByteArray());
+            assertThat(parsed.getRecordsCount()).isEqualTo(counted);
+            sent.add(parsed);
+        }
+        return sent;
+    }
+
+    private static ByteBuffer batches(long first, Random random) {
+        ByteArrayOutputStream all = new ByteArrayOutputStream();
+        long offset = first;
+        for (int batches = 1 + random.nextInt(3); batches > 0; batches--) {
+            BatchBuilder builder = new BatchBuilder(1024);
+            int records = 2 + random.nextInt(40);
+            for (int i = 0; i < records; i++) {
+                List<RecordHeader> headers = Stream.generate(
+                                () -> new RecordHeader(NAMES.get(random.nextInt(NAMES.size())), content(random)))
+                        .limit(random.nextBoolean() ? 0 : random.nextInt(4))
+                        .toList();
+                long timestamp =
+                        random.nextInt(4) == 0 ? random.nextInt(2) - 1 : random.nextLong() >>> (2 + random.nextInt(60));
+                builder.append(timestamp, content(random), content(random), headers);
+            }
+            ByteBuffer batch = builder.build(CODECS.get(random.nextInt(CODECS.size())));
+            BatchHeader.writeOffsetAndEpoch(batch, batch.position(), offset, 3);
+            byte[] bytes = new byte[batch.remaining()];
+            batch.get(bytes);
+            all.writeBytes(bytes);
+            offset += records;
+        }
+        return ByteBuffer.wrap(all.toByteArray());
+    }
+
+    /** The sizes are around those at which a varint grows, and a few exceed what a reader buffers. */
+    private static byte @Nullable [] content(Random random) {
+        int kind = random.nextInt(400);
+        if (kind < 80) {
+            return null;
+        }
+        byte[] bytes = new byte
+                [kind < 120
+                        ? 0
+                        : kind < 390 ? random.nextInt(140) : kind < 399 ? 16_360 + random.nextInt(40) : 400_000];
+        random.nextBytes(bytes);
+        return bytes;
+    }
+}
