@@ -419,7 +419,7 @@ public final class Queues {
 
     private List<QueueRewind> rewind(RewindQueueRequest.Builder request) {
         return brokers.call(Unary.of(getRewindQueueMethod()), request.build()).getPartitionsList().stream()
-                .map(one -> new QueueRewind(one.getPartition(), one.getFrom(), one.getTo()))
+                .map(one -> new QueueRewind(one.getPartition(), one.getFrom(), one.getTo(), one.getSkipped()))
                 .toList();
     }
 

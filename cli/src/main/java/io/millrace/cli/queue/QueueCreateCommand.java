@@ -1,5 +1,6 @@
 package io.millrace.cli.queue;
 
+import io.millrace.client.PartitionDescription;
 import io.millrace.cli.command.ClientCommand;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.Quantities;
@@ -155,7 +156,7 @@ final class QueueCreateCommand extends ClientCommand {
 
     private long recordsOfTopic(MillraceClient client) {
         return client.admin().describeTopic(topic).partitions().stream()
-                .mapToLong(each -> each.logEnd() - each.logStart())
+                .mapToLong(PartitionDescription::records)
                 .sum();
     }
 }

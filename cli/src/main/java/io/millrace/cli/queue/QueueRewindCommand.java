@@ -55,7 +55,7 @@ final class QueueRewindCommand extends ListingCommand {
         }
         Table table = new Table(">PARTITION", ">FROM", ">TO", options.isDryRun() ? ">WOULD REPLAY" : ">TO REPLAY");
         for (QueueRewind one : partitions) {
-            long most = one.to() - one.from();
+            long most = one.to() - one.from() - one.skipped();
             table.row(
                     one.partition(),
                     Figures.count(one.from()),

@@ -1,5 +1,6 @@
 package io.millrace.broker.load;
 
+import io.millrace.replication.state.row.OffsetGaps;
 import io.millrace.broker.balance.Load;
 import io.millrace.broker.balance.Timing;
 import io.millrace.replication.state.Partition;
@@ -46,7 +47,7 @@ final class TrafficMeter {
                                 ? new Rate(partition.logEnd(), 0, 0)
                                 : new Rate(
                                         partition.logEnd(),
-                                        kept * before.bytes() + size * (double) (partition.logEnd() - before.logEnd()),
+                                        kept * before.bytes() + size * (double) OffsetGaps.written(partition.logEnd() - before.logEnd()),
                                         kept * before.seconds() + millis / 1e3));
             });
             rates = next;

@@ -1,5 +1,7 @@
 package io.millrace.broker.recovery;
 
+import io.millrace.replication.state.row.PartitionRow;
+import io.millrace.replication.state.Partition;
 import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.host.DataDirectory;
 import io.millrace.broker.host.RecoveryFiles;
@@ -215,8 +217,8 @@ public final class DirectoryRecovery {
             PartitionIndex index = replica.index();
             if (index.applied().raftIndex() < part.raftIndex()) {
                 try (PartitionIndex.Transaction rows = index.begin()) {
-                    change(part, rows, replica);
-                    rows.commit(new AppliedMark(part.term(), part.raftIndex(), replica.logEnd()));
+                    change(part, rows);
+                    rows.commit(new AppliedMark(part.term(), part.raftIndex(), index.applied().logEnd()));
                 }
             }
             index.flush();
@@ -238,7 +240,7 @@ public final class DirectoryRecovery {
         files.forceDirectory(Objects.requireNonNull(replica.getParent()));
     }
 
-    private void change(RecoveryPlan.Part part, Rows rows, StoppedReplica replica) {
+    private void change(RecoveryPlan.Part part, Rows rows) {
         if (part.shard() == ShardEntry.METADATA_SHARD) {
             // Only the rows that differ are written, so the users and rules stay, although the images lack them.
             MetadataRows.write(rows, plan.before(), RecoveryChanges.recoveredAt(plan.after(), time.millis()));
@@ -250,14 +252,12 @@ public final class DirectoryRecovery {
                             part.term(),
                             part.raftIndex(),
                             part.timeMicros(),
-                            PartitionSteps.creation(part.shard(), topics));
-            plan.gap()
-                    .apply(
-                            rows,
-                            part.term(),
-                            part.raftIndex(),
-                            part.alignment().owned().keySet(),
-                            payload -> replica.append(part.term(), part.raftIndex(), payload));
+                            PartitionSteps.creation(plan.after(), part.shard(), topics));
+            for (Partition partition : PartitionRow.all(rows)) {
+                if (part.alignment().owned().containsKey(partition.id())) {
+                    plan.gap().apply(rows, partition, part.term(), part.timeMicros());
+                }
+            }
         }
     }
 }

@@ -47,7 +47,7 @@ final class PlanText {
                 plan.gap().size() > 0
                         ? "Their writable partitions skip " + plan.gap().size()
                                 + " offsets. Readers without leader epochs continue at the first new record, without an error."
-                        : "New records reuse the offsets of lost ones, so readers without leader epochs can skip them. To prevent that, add --offset-gap.");
+                        : "New records reuse the offsets of lost ones, so readers without leader epochs can skip them. To prevent that, omit --offset-gap.");
         lines.addAll(repetitions(plan));
         if (!plan.lostDirectories().isEmpty()) {
             lines.add("The data directories of these brokers are refused from now on: "

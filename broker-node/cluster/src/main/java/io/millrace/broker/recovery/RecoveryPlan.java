@@ -4,7 +4,7 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.internal.v1.SurvivingReplica;
-import io.millrace.replication.state.recovery.OffsetGap;
+import io.millrace.replication.state.gap.OffsetGap;
 import io.millrace.replication.state.recovery.ShardAlignment;
 import java.util.Comparator;
 import java.util.HexFormat;

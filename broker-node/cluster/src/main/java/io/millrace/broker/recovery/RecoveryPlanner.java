@@ -1,5 +1,6 @@
 package io.millrace.broker.recovery;
 
+import io.millrace.replication.state.row.OffsetGaps;
 import com.google.common.hash.Hashing;
 import com.google.common.primitives.Longs;
 import io.millrace.broker.metadata.image.BrokerEntry;
@@ -15,7 +16,7 @@ import io.millrace.internal.v1.SurvivingReplica;
 import io.millrace.internal.v1.SurvivingReplica.Copy;
 import io.millrace.internal.v1.SurvivorReport;
 import io.millrace.replication.state.PartitionId;
-import io.millrace.replication.state.recovery.OffsetGap;
+import io.millrace.replication.state.gap.OffsetGap;
 import io.millrace.replication.state.recovery.ShardAlignment;
 import io.millrace.replication.state.recovery.ShardContents;
 import java.nio.charset.StandardCharsets;
@@ -43,7 +44,6 @@ final class RecoveryPlanner {
     /** No other replica may be able to continue the log of the recovered one. */
     static final long INDEX_GAP = 1L << 32;
 
-    private static final int MAX_OFFSET_GAP = 1_000_000_000;
 
     private static final ShardAlignment NO_CHANGE = new ShardAlignment(Map.of(), Map.of(), Set.of(), null);
 
@@ -164,8 +164,8 @@ final class RecoveryPlanner {
     }
 
     private OffsetGap gap() {
-        if (input.getOffsetGap() < 0 || input.getOffsetGap() > MAX_OFFSET_GAP) {
-            throw Survivors.refused("--offset-gap must be from 0 to " + MAX_OFFSET_GAP + ".");
+        if (input.getOffsetGap() < 0 || input.getOffsetGap() > OffsetGaps.SIZE) {
+            throw Survivors.refused("--offset-gap must be from 0 to " + OffsetGaps.SIZE + ".");
         }
         return new OffsetGap(input.getOffsetGap());
     }

@@ -54,7 +54,6 @@ final class StoppedReplica implements AutoCloseable {
     private final SegmentedShardLog log;
     private final Time time;
     private final RaftLogReplay.Replayed replayed;
-    private LogPosition logEnd;
 
     private StoppedReplica(int id, PartitionIndex index, SegmentedShardLog log, RaftDirectory raft, Time time) {
         this.id = id;
@@ -64,7 +63,6 @@ final class StoppedReplica implements AutoCloseable {
         ReplicatedMachine<?> machine =
                 id == ShardEntry.METADATA_SHARD ? new MetadataMachine(index, NO_EVENTS) : shard().machine();
         this.replayed = new RaftLogReplay(raft, log, machine).run();
-        this.logEnd = index.applied().logEnd();
     }
 
     /**
@@ -138,22 +136,6 @@ final class StoppedReplica implements AutoCloseable {
 
     RaftLogReplay.Replayed replayed() {
         return replayed;
-    }
-
-    /** Returns the position after the last frame that was applied or appended. */
-    LogPosition logEnd() {
-        return logEnd;
-    }
-
-    /** Stores a payload durably. It replaces the frames that were not applied, also that of an interrupted attempt. */
-    Extent append(long term, long raftIndex, ByteBuffer payload) {
-        CRC32C crc = new CRC32C();
-        crc.update(payload.duplicate());
-        log.forget(index.applied().raftIndex() + 1);
-        Extent stored = log.append(term, raftIndex, (int) crc.getValue(), List.of(payload));
-        logEnd = log.end();
-        log.flush();
-        return stored;
     }
 
     /** Returns a reader of the data shard as it is now. It is never started, so it needs no closing. */

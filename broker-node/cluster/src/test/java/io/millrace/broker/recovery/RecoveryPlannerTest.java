@@ -32,7 +32,7 @@ import io.millrace.replication.state.mode.WriteMode;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueCommands;
 import io.millrace.replication.state.queue.QueueRows;
-import io.millrace.replication.state.recovery.OffsetGap;
+import io.millrace.replication.state.gap.OffsetGap;
 import io.millrace.replication.state.recovery.ShardContents;
 import io.millrace.replication.state.row.EpochRow;
 import io.millrace.replication.state.row.FencedRow;
@@ -422,8 +422,7 @@ final class RecoveryPlannerTest {
             PositionRow.create(rows, before.handle(), caughtUp, committed(END, MOVED_BASE));
             PositionRow.create(rows, before.handle(), behind, committed(END - 1, MOVED_BASE));
 
-            new OffsetGap(size)
-                    .apply(rows, 7, 9, Set.of(MOVED, mirror), payload -> new Extent(1, 64, payload.remaining()));
+            PartitionRow.all(rows).forEach(partition -> new OffsetGap(size).apply(rows, partition, 7, 0));
 
             assertThat(PartitionRow.all(rows)).extracting(Partition::logEnd).containsExactly(END + size, 0L);
             assertThat(EpochRow.all(rows, before.handle())).containsExactly(new EpochStart(MOVED_BASE + 7, END));

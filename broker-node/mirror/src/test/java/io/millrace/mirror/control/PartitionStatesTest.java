@@ -68,7 +68,7 @@ class PartitionStatesTest {
 
     private static Topic reconcile(SteppedCluster cluster) {
         Topic topic = Objects.requireNonNull(cluster.metadata.image().topic(ID));
-        PartitionSteps.creation(1, List.of(topic)).forEach(cluster.shard(1)::execute);
+        PartitionSteps.creation(ClusterImage.EMPTY, 1, List.of(topic)).forEach(cluster.shard(1)::execute);
         cluster.metadata.admin().topics().ready(List.of(topic));
         cluster.tick(Duration.ofSeconds(1));
         return topic;

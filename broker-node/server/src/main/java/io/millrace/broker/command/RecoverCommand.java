@@ -1,5 +1,6 @@
 package io.millrace.broker.command;
 
+import io.millrace.replication.state.row.OffsetGaps;
 import io.millrace.broker.host.DataDirectory;
 import io.millrace.broker.host.RecoveryFiles;
 import io.millrace.broker.process.ExitCode;
@@ -42,7 +43,7 @@ import picocli.CommandLine.Spec;
             "",
             "Examples:",
             "  millrace cluster recover /var/lib/millrace --lost 2,3 --dry-run",
-            "  millrace cluster recover /var/lib/millrace --lost 2,3 --offset-gap 1000000000",
+            "  millrace cluster recover /var/lib/millrace --lost 2,3",
             "  millrace cluster recover /var/lib/millrace --report broker-1.report",
             "  millrace cluster recover /var/lib/millrace --lost 4,5 --shard 3 --with broker-1.report",
             "",
@@ -84,8 +85,8 @@ public final class RecoverCommand implements Callable<Integer> {
             paramLabel = "N",
             description =
                     "Skip N offsets in each recovered partition, so that readers that were ahead miss no new record."
-                            + " Choose more than a partition can have lost, up to 1000000000. Default: reuse the offsets.")
-    private int offsetGap;
+                            + " Lag counts a smaller gap as records. Default and maximum: 1000000000.")
+    private int offsetGap = OffsetGaps.SIZE;
 
     @Option(
             names = {"--dry-run", "--validate-only"},
@@ -124,7 +125,7 @@ public final class RecoverCommand implements Callable<Integer> {
                         && shards.isEmpty()
                         && reports.isEmpty()
                         && !allowsEmpty
-                        && offsetGap == 0
+                        && offsetGap == OffsetGaps.SIZE
                         && !isDryRun)) {
             throw new ParameterException(
                     spec.commandLine(), "--report cannot be combined with the options of a recovery.");

@@ -70,6 +70,11 @@ record RestoreMapping(ClusterImage source, RestoreRow restore) {
         return IdBytes.id(ByteString.copyFrom(hash, 0, IdBytes.LENGTH));
     }
 
+    /** Returns whether the topics get their own names back, so that their readers continue in them. */
+    boolean keepsNames() {
+        return restore.getTopic().getSource().equals(restore.getTopic().getTarget());
+    }
+
     QualifiedName name(Topic topic) {
         return restore.hasTopic() ? QualifiedName.ofKey(restore.getTopic().getTarget()) : topic.qualifiedName();
     }

@@ -1,5 +1,6 @@
 package io.millrace.tiered.restore;
 
+import io.millrace.broker.metadata.image.Formats;
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
@@ -172,7 +173,8 @@ final class RestoreRun {
                 number -> image.backups()
                         .numberOf(UUID.fromString(point.repository(number).id())),
                 shard -> writers.computeIfAbsent(
-                        shard, any -> new RowWriter(shard, cluster.commands(), cluster.nanos(), this::advance)));
+                        shard, any -> new RowWriter(shard, cluster.commands(), cluster.nanos(), this::advance)),
+ mapping.keepsNames() && image.has(Formats.Capability.OFFSET_GAPS));
         for (Manifest.ShardSnapshot shard : point.manifest().shards()) {
             ShardCopy copy = new ShardCopy(mapping, inventory, target, shard.shard());
             point.read(shard, copy);

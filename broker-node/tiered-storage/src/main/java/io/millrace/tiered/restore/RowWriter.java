@@ -78,8 +78,8 @@ final class RowWriter {
         openOutcomes.add(new Outcome(producerId, commits));
     }
 
-    void end(PartitionId partition) {
-        parts.add(open.setLast(true).build());
+    void end(PartitionId partition, boolean skipsOffsets) {
+        parts.add(open.setLast(true).setSkipsOffsets(skipsOffsets).build());
         openOutcomes.forEach(outcome ->
                 outcomes.computeIfAbsent(outcome, any -> new ArrayList<>()).add(partition));
         openOutcomes.clear();

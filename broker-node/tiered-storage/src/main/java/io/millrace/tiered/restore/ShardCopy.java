@@ -38,7 +38,7 @@ final class ShardCopy implements Consumer<SnapshotEntry> {
             Function<UUID, Topic> topics,
             Map<ByteString, UUID> groups,
             IntUnaryOperator repositories,
-            IntFunction<RowWriter> writers) {}
+            IntFunction<RowWriter> writers, boolean skipsOffsets) {}
 
     /** @param topic of this cluster */
     private record Open(Topic topic, PartitionId id, RowWriter writer, boolean hasRecords) {}
@@ -68,7 +68,7 @@ final class ShardCopy implements Consumer<SnapshotEntry> {
     /** Completes the open partition. Called after the last entry, too. */
     void finish() {
         if (open != null) {
-            open.writer().end(open.id());
+            open.writer().end(open.id(), target.skipsOffsets());
             open = null;
         }
     }

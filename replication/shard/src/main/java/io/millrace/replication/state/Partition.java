@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param lastStableOffset first offset of the oldest open transaction, else the log end; may be below the log start
  * @param records in [logStart, logEnd)
  * @param bytes of live batches
- * @param leaderEpoch of the last batch; -1: none yet
+ * @param leaderEpoch of the last batch or gap; -1: none yet
  * @param maxTimestamp running maximum of all batches, milliseconds; -1: none yet
  * @param checksum {@link RollingChecksum} of every batch ever appended from {@code checksumFrom} on, including batches
  *     that were deleted since
@@ -102,6 +102,14 @@ public record Partition(
                 .build();
     }
 
+    /** Returns the partition after a gap, which ends at an offset and begins a leader epoch. */
+    public Partition skippingTo(long end, int epoch) {
+        return copy().logEnd(end)
+                .lastStableOffset(hasOpenRecords() ? lastStableOffset : end)
+                .leaderEpoch(epoch)
+                .build();
+    }
+
     public Partition withId(PartitionId next) {
         return copy().id(next).build();
     }
@@ -188,6 +196,7 @@ public record Partition(
         private long lastStableOffset = Partition.this.lastStableOffset;
         private long records = Partition.this.records;
         private long bytes = Partition.this.bytes;
+        private int leaderEpoch = Partition.this.leaderEpoch;
         private WriteState write = Partition.this.write;
         private @Nullable TimeOrder times = Partition.this.times;
 
@@ -223,6 +232,11 @@ public record Partition(
 
         Builder bytes(long value) {
             bytes = value;
+            return this;
+        }
+
+        Builder leaderEpoch(int value) {
+            leaderEpoch = value;
             return this;
         }
 

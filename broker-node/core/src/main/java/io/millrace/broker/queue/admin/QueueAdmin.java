@@ -496,11 +496,10 @@ public record QueueAdmin(
         long from = StrictQueues.areOn(known.topic())
                 ? mark.low()
                 : Math.max(mark.low(), Math.min(mark.orders().purgedTo(), standing.logEnd()));
-        long end = Math.max(from, standing.logEnd()); // the queue may have passed trailing transaction markers
-        long settled = replica(known, standing.partition())
+        long unsettled = replica(known, standing.partition())
                 .queues()
-                .countSettled(id, known.queue().id(), from, end);
-        return Math.max(0, end - from - settled + mark.counts().returned());
+                .countUnsettled(id, known.queue().id(), from, standing.logEnd());
+        return Math.max(0, unsettled + mark.counts().returned());
     }
 
     /** Runs an operator's order, which needs ALTER. The audit log gets its result, unless it is a dry run. */

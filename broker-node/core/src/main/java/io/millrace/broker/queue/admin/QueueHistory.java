@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 public record QueueHistory(QueueAdmin admin) {
 
     /** @param again offsets whose settled records are delivered again */
-    public record Rewound(int partition, Range again) {}
+    public record Rewound(int partition, Range again, long skipped) {}
 
     /**
      * Delivers the settled records from a start point on again.
@@ -52,13 +52,17 @@ public record QueueHistory(QueueAdmin admin) {
                 PartitionStatus status = shard.partition(id);
                 long from = status == null ? 0 : Math.max(offset, status.logStart());
                 long end = status == null ? 0 : status.logEnd();
-                all.add(new Rewound(number, from < end ? new Range(from, end) : Range.EMPTY));
+                all.add(rewound(shard, id, from < end ? new Range(from, end) : Range.EMPTY));
             } else if (execute(known, id, new QueueChange.Rewind(offset), deadlineNanos)
                     instanceof QueueResult.Rewound rewound) {
-                all.add(new Rewound(number, rewound.again()));
+                all.add(rewound(shard, id, rewound.again()));
             }
         }
         return all;
+    }
+
+    private static Rewound rewound(Shard shard, PartitionId id, Range again) {
+        return new Rewound(id.number(), again, shard.gaps(id).skipped(again.from(), again.to()));
     }
 
     /**
@@ -120,9 +124,7 @@ public record QueueHistory(QueueAdmin admin) {
         long returned = shard.queues().goingOn(id, queue, 0, Integer.MAX_VALUE).stream()
                 .filter(record -> purge.discards(record, nowMicros))
                 .count();
-        return end <= mark.horizon()
-                ? returned
-                : returned + end - mark.horizon() - shard.queues().countSettled(id, queue, mark.horizon(), end);
+        return returned + shard.queues().countUnsettled(id, queue, mark.horizon(), end);
     }
 
     private static long offset(Shard shard, PartitionId id, StartPoint point) {

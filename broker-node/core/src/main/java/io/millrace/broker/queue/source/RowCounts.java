@@ -91,8 +91,7 @@ public record RowCounts(Place place, UUID queue) {
     }
 
     private long unsettled(QueueMark mark, long after, long to) {
-        long from = Math.max(after, mark.low());
-        return from >= to ? 0 : to - from - place.shard().queues().countSettled(place.id(), queue, from, to);
+        return place.shard().queues().countUnsettled(place.id(), queue, Math.max(after, mark.low()), to);
     }
 
     private QueueMark mark() {

@@ -30,6 +30,9 @@ public final class Formats {
         /** The state of a named producer has a hash of the records of each recent request. */
         REQUEST_HASHES(5),
 
+        /** The commands of a restore and of a failover make partitions skip offsets. */
+        OFFSET_GAPS(5),
+
         /** The metadata commands that release 0.2 added, for users, namespaces, exchanges and declared queues. */
         COMMANDS_OF_0_2(2),
 

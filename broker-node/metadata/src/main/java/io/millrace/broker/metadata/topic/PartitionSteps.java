@@ -1,5 +1,6 @@
 package io.millrace.broker.metadata.topic;
 
+import io.millrace.broker.metadata.image.Formats;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
 import io.millrace.broker.metadata.image.ClusterImage;
@@ -76,7 +77,7 @@ public record PartitionSteps(
             commands.executeAll(
                     route,
                     creation(
-                            shard,
+ image, shard,
                             kept.stream()
                                     .filter(topic -> !topic.isRestoring() && !hasMoved(image, topic))
                                     .toList()),
@@ -105,7 +106,7 @@ public record PartitionSteps(
     }
 
     /** Returns the commands that create the partitions of topics in a shard, and then set their modes and attach their queues. */
-    public static List<ShardCommand<?>> creation(int shard, List<Topic> topics) {
+    public static List<ShardCommand<?>> creation(ClusterImage image, int shard, List<Topic> topics) {
         List<NewPartition> partitions = new ArrayList<>();
         for (Topic topic : topics) {
             for (int number = 0; number < topic.partitions().size(); number++) {
@@ -126,7 +127,7 @@ public record PartitionSteps(
                 .forEach(some -> all.add(new ShardCommand.CreatePartitions(some)));
         for (Topic topic : topics) {
             if (topic.mode().version() > 0) {
-                all.addAll(modeChange(shard, topic));
+                all.addAll(modeChange(image, shard, topic));
             }
             for (QueueEntry queue : topic.queues().values()) {
                 // A new partition may have records already. Queues in other states are attached by their own requests.
@@ -138,16 +139,17 @@ public record PartitionSteps(
         return all;
     }
 
-    private static List<SetWriteMode> modeChange(int shard, Topic topic) {
+    private static List<SetWriteMode> modeChange(ClusterImage image, int shard, Topic topic) {
         List<Integer> numbers = IntStream.range(0, topic.partitions().size())
                 .filter(number -> topic.partitions().get(number).shard() == shard)
                 .boxed()
                 .toList();
         TopicMode mode = topic.mode();
+        boolean skipsOffsets = mode.isFailover() && image.has(Formats.Capability.OFFSET_GAPS);
         return Lists.partition(numbers, PARTITIONS_PER_COMMAND).stream()
                 .map(some -> new TreeMap<>(Maps.toMap(
                         some, number -> topic.partitions().get(number).epochBase())))
-                .map(bases -> new SetWriteMode(topic.id(), bases, writeMode(mode), mode.version(), mode.isFailover()))
+                .map(bases -> new SetWriteMode(topic.id(), bases, writeMode(mode), mode.version(), mode.isFailover(), skipsOffsets))
                 .toList();
     }
 

@@ -1,5 +1,6 @@
 package io.millrace.broker.metadata.topic;
 
+import io.millrace.replication.state.row.OffsetGaps;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
@@ -88,7 +89,7 @@ public final class TopicSizes {
             long before = fenced.contains(part.shard()) || hasMoved(part.topic(), image)
                     ? end
                     : ends.getOrDefault(part, led.contains(part.shard()) ? 0 : end);
-            long more = Math.max(0, end - before);
+            long more = OffsetGaps.written(Math.max(0, end - before));
             appendedNow.merge(part.topic(), more, Long::sum);
         });
         appendedNow.replaceAll((topic, more) -> appended.getOrDefault(topic, 0L) + more);

@@ -3,6 +3,7 @@ package io.millrace.replication.state.command;
 import static io.millrace.replication.state.command.WireValues.bytes;
 import static io.millrace.replication.state.command.WireValues.uuid;
 
+import io.millrace.replication.state.gap.OffsetGap;
 import io.millrace.error.ErrorCode;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.CommandResult.Refused;
@@ -54,7 +55,7 @@ final class WriteModeCommands {
             }
         }
         for (Partition partition : changed) {
-            change(partition, command, context.rows());
+            change(partition, command, context);
             context.changedPartitions().accept(partition.handle());
         }
         return new WriteModeSet();
@@ -75,7 +76,8 @@ final class WriteModeCommands {
                 : null;
     }
 
-    private static void change(Partition partition, SetWriteMode command, Rows rows) {
+    private static void change(Partition partition, SetWriteMode command, ApplyContext context) {
+        Rows rows = context.rows();
         int handle = partition.handle();
         boolean isComplete = command.mode() == WriteMode.WRITABLE && !command.isFailover();
         if (becomesMirror(partition, command)) {
@@ -88,11 +90,13 @@ final class WriteModeCommands {
         }
         int base =
                 Objects.requireNonNull(command.epochBases().get(partition.id().number()));
-        PartitionRow.put(
-                rows,
-                partition
-                        .withEpochBase(Math.max(partition.epochBase(), base))
-                        .with(partition.write().changedTo(command.mode(), command.version(), partition.logEnd())));
+        Partition changed = partition
+                .withEpochBase(Math.max(partition.epochBase(), base))
+                .with(partition.write().changedTo(command.mode(), command.version(), partition.logEnd()));
+        PartitionRow.put(rows, changed);
+        if (command.skipsOffsets() && partition.write().isMirror()) {
+            OffsetGap.FULL.apply(rows, changed, context.term(), context.timeMicros());
+        }
     }
 
     private static Position asMirrored(Position known, Partition partition) {
@@ -120,7 +124,7 @@ final class WriteModeCommands {
         out.setTopicId(bytes(command.topic()))
                 .setModeValue(command.mode().number())
                 .setVersion(command.version())
-                .setFailover(command.isFailover());
+                .setFailover(command.isFailover()).setSkipsOffsets(command.skipsOffsets());
         command.epochBases()
                 .forEach((number, base) ->
                         out.addPartitionsBuilder().setNumber(number).setEpochBase(base));
@@ -132,6 +136,6 @@ final class WriteModeCommands {
                 .forEach(one -> bases.put(
                         WireValues.partition(in.getTopicId(), one.getNumber()).number(), one.getEpochBase()));
         return new SetWriteMode(
-                uuid(in.getTopicId()), bases, WireValues.mode(in.getModeValue()), in.getVersion(), in.getFailover());
+                uuid(in.getTopicId()), bases, WireValues.mode(in.getModeValue()), in.getVersion(), in.getFailover(), in.getSkipsOffsets());
     }
 }

@@ -27,12 +27,18 @@ public sealed interface MirrorCommand<R extends CommandResult> extends ShardComm
      * @param epochBases by partition number
      * @param isFailover the mirror may lack records of its source. The metadata of mirrored positions is cleared, since
      *     it may list offsets as finished that new records will take
+     * @param skipsOffsets a mirror that becomes writable gets a gap after its promotion offset
      */
     record SetWriteMode(
-            UUID topic, SortedMap<Integer, Integer> epochBases, WriteMode mode, long version, boolean isFailover)
+            UUID topic, SortedMap<Integer, Integer> epochBases, WriteMode mode, long version, boolean isFailover, boolean skipsOffsets)
             implements MirrorCommand<WriteModeSet> {
         public SetWriteMode {
             epochBases = Collections.unmodifiableSortedMap(new TreeMap<>(epochBases));
+        }
+
+        /** Creates a change that skips no offsets. */
+        public SetWriteMode(UUID topic, SortedMap<Integer, Integer> epochBases, WriteMode mode, long version, boolean isFailover) {
+            this(topic, epochBases, mode, version, isFailover, false);
         }
 
         public List<PartitionId> partitions() {

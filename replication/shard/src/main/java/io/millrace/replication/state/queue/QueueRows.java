@@ -1,5 +1,8 @@
 package io.millrace.replication.state.queue;
 
+import io.millrace.replication.state.row.PartitionRow;
+import io.millrace.replication.state.Partition;
+import io.millrace.replication.state.row.OffsetGaps;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.millrace.internal.v1.OffsetRange;
 import io.millrace.internal.v1.ParkedKeyRow;
@@ -111,6 +114,15 @@ public final class QueueRows {
             return span.to() < to;
         });
         return count[0];
+    }
+
+    /** Returns how many offsets in [from, to) are in a gap, and are not settled yet. They are no messages. */
+    public static long countUnsettledInGaps(Rows rows, int partition, UUID queue, long from, long to) {
+        Partition stored = PartitionRow.get(rows, partition);
+        return stored == null
+                ? 0
+                : OffsetGaps.of(rows, stored)
+                        .sum(from, to, (first, end) -> end - first - countSettled(rows, partition, queue, first, end));
     }
 
     /**

@@ -1,6 +1,5 @@
 package io.millrace.replication.state.row;
 
-import io.millrace.replication.state.EpochStart;
 import io.millrace.replication.state.Partition;
 import io.millrace.storage.Rows;
 import io.millrace.storage.index.ExtentRow;
@@ -50,7 +49,7 @@ public record OffsetGaps(List<Gap> gaps) {
     private static long collectAround(long offset, Rows rows, Partition partition, List<Gap> gaps) {
         ExtentRow below = ExtentRows.last(rows, partition.handle(), offset);
         if (below != null && below.lastOffset() >= offset) {
-            collectWithin(below, rows, gaps);
+            collectWithin(below, gaps);
             return below.lastOffset() + 1;
         }
         ExtentRow above = ExtentRows.locate(rows, partition.handle(), offset);
@@ -62,25 +61,11 @@ public record OffsetGaps(List<Gap> gaps) {
         return to;
     }
 
-    /** A block may have records on both sides of a gap. The gap is where its leader epoch begins. */
-    private static void collectWithin(ExtentRow extent, Rows rows, List<Gap> gaps) {
-        long end = extent.lastOffset() + 1;
-        if (end - extent.baseOffset() < SIZE) {
-            return;
-        }
-        long from = extent.baseOffset();
-        for (EpochStart epoch : EpochRow.all(rows, extent.partition())) {
-            if (epoch.firstOffset() > from && epoch.firstOffset() < end) {
-                collectAtStart(from, epoch.firstOffset(), gaps);
-                from = epoch.firstOffset();
-            }
-        }
-        collectAtStart(from, end, gaps);
-    }
-
-    private static void collectAtStart(long from, long to, List<Gap> gaps) {
-        if (to - from >= SIZE) {
-            gaps.add(new Gap(from, to - (to - from) % SIZE));
+    /** A gap begins a leader epoch, and an extent has only one. So a batch that covers a gap is the first of its extent. */
+    private static void collectWithin(ExtentRow extent, List<Gap> gaps) {
+        long span = extent.lastOffset() + 1 - extent.baseOffset();
+        if (span >= SIZE) {
+            gaps.add(new Gap(extent.baseOffset(), extent.baseOffset() + span - span % SIZE));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.millrace.replication.state.snapshot;
 
+import io.millrace.replication.state.gap.OffsetGap;
 import io.millrace.backup.v1.SnapshotEntry;
 import io.millrace.internal.v1.RestoreRowsCommand.Part;
 import io.millrace.replication.state.Cleaning;
@@ -59,7 +60,7 @@ final class PartitionRestore {
     }
 
     /** @param changed receives the handle of the partition if the part has an effect */
-    static void apply(Rows rows, Part part, long timeMicros, IntConsumer changed) {
+    static void apply(Rows rows, Part part, long term, long timeMicros, IntConsumer changed) {
         Partition partition = PartitionRow.find(rows, id(part));
         if (partition == null && part.getFirst()) {
             partition = withoutBlocks(part, ShardRow.takeHandle(rows));
@@ -79,6 +80,9 @@ final class PartitionRestore {
         PartitionRow.put(rows, restore.partition);
         if (part.getLast()) {
             RestoringRow.delete(rows, partition.handle());
+            if (part.getSkipsOffsets()) {
+                OffsetGap.FULL.apply(rows, restore.partition, term, timeMicros);
+            }
         }
         changed.accept(partition.handle());
     }

@@ -16,13 +16,13 @@ public final class ShardRestore {
     private ShardRestore() {}
 
     /** @param changedPartitions receives the handle of each partition that has changed */
-    public static CommandResult apply(RestoreRows command, Rows rows, long timeMicros, IntConsumer changedPartitions) {
+    public static CommandResult apply(RestoreRows command, Rows rows, long term, long timeMicros, IntConsumer changedPartitions) {
         RestoreRowsCommand content = command.content();
         if (!content.getPartsList().stream().allMatch(ShardRestore::isValid)
                 || !content.getGroupsList().stream().allMatch(EntryValidation::isValid)) {
             return new CommandResult.Refused(ErrorCode.INVALID_REQUEST, "the backup contains an invalid entry", null);
         }
-        content.getPartsList().forEach(part -> PartitionRestore.apply(rows, part, timeMicros, changedPartitions));
+        content.getPartsList().forEach(part -> PartitionRestore.apply(rows, part, term, timeMicros, changedPartitions));
         content.getGroupsList().forEach(group -> GroupEntries.restore(rows, group));
         return new RowsRestored();
     }

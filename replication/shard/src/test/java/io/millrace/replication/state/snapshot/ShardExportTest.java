@@ -202,7 +202,7 @@ class ShardExportTest {
         content.getPartsBuilder(0).getEntriesBuilder(0).getBlockBuilder().setLength(0);
         Rows rows = target();
 
-        assertThat(ShardRestore.apply(new RestoreRows(content.build()), rows, 1, handle -> {}))
+        assertThat(ShardRestore.apply(new RestoreRows(content.build()), rows, 1, 1, handle -> {}))
                 .isInstanceOf(CommandResult.Refused.class);
         assertThat(dump(rows)).isEqualTo(dump(target()));
     }
@@ -485,7 +485,7 @@ class ShardExportTest {
     }
 
     private static void apply(Rows rows, RestoreRows command) {
-        assertThat(ShardRestore.apply(command, rows, SNAPSHOT_MICROS + AGE_MICROS, handle -> {}))
+        assertThat(ShardRestore.apply(command, rows, 1, SNAPSHOT_MICROS + AGE_MICROS, handle -> {}))
                 .isEqualTo(new ShardCommand.RowsRestored());
     }
 

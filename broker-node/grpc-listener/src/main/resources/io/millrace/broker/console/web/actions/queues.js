@@ -177,7 +177,7 @@ export const rewindQueue = (queue) => ({
     const { partitions } = await call('Queue.RewindQueue', { ...request, dryRun: true });
     return {
       effect: `Delivers up to ${plural(
-        sum(partitions, ({ from, to }) => Number(to) - Number(from)),
+        sum(partitions, ({ from, to, skipped }) => Number(to) - Number(from) - Number(skipped)),
         'completed message',
       )} again.`,
       command: command('queue rewind', [queue], { to: argument, partition: values.partition }),

@@ -112,7 +112,7 @@ export const trimTopic = ({ name, partitionCount }) => ({
       (await call('Fetch.ListOffsets', { queries: numbers.map((partition) => ({ topic: name, partition, point })) })).answers,
     );
     const partitions = answers.map(({ offset }, index) => ({ partition: numbers[index], logStart: offset }));
-    const records = sum(answers, ({ offset, logStart }) => Number(offset) - Number(logStart));
+    const records = sum(answers, ({ offset, logStart, skippedBefore }) => Number(offset) - Number(logStart) - Number(skippedBefore));
     return {
       effect: `Permanently deletes up to ${plural(records, 'record')} from ${plural(numbers.length, 'partition')}, even if a group or queue has not consumed them.`,
       command: command('topic trim', [name], { before: argument, partitions: values.partition }),

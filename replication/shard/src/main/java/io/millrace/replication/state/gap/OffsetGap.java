@@ -1,0 +1,68 @@
+package io.millrace.replication.state.gap;
+
+import io.millrace.replication.state.EpochStart;
+import io.millrace.replication.state.Partition;
+import io.millrace.replication.state.Position;
+import io.millrace.replication.state.mode.WriteMode;
+import io.millrace.replication.state.queue.FirstLeases;
+import io.millrace.replication.state.queue.QueueChange;
+import io.millrace.replication.state.queue.QueueCommands;
+import io.millrace.replication.state.queue.QueueRows;
+import io.millrace.replication.state.row.EpochRow;
+import io.millrace.replication.state.row.OffsetGaps;
+import io.millrace.replication.state.row.PartitionRow;
+import io.millrace.replication.state.row.PositionRow;
+import io.millrace.storage.Rows;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * Makes a partition skip the offsets that lost records may have had. The gap has no batch, and begins a new leader epoch at
+ * the former log end. So a reader with an epoch detects the loss, and any other continues at the first new record. Pure.
+ *
+ * @param size the number of offsets; 0: none are skipped
+ */
+public record OffsetGap(int size) {
+    public static final OffsetGap FULL = new OffsetGap(OffsetGaps.SIZE);
+
+    /**
+     * Raises the log end. Mirrors and read-only partitions keep theirs, because they must agree with another cluster.
+     *
+     * @param term has written no batch to the partition under its current epoch base
+     */
+    public void apply(Rows rows, Partition partition, long term, long timeMicros) {
+        boolean isExhausted =
+                partition.epochBase() + term > Integer.MAX_VALUE || partition.logEnd() > Long.MAX_VALUE - size;
+        if (size == 0 || partition.write().mode() != WriteMode.WRITABLE || isExhausted) {
+            return;
+        }
+        int handle = partition.handle();
+        int epoch = partition.leaderEpochIn(term);
+        QueueChange.Range gap = new QueueChange.Range(partition.logEnd(), partition.logEnd() + size);
+        EpochRow.put(rows, handle, new EpochStart(epoch, gap.from()));
+        PartitionRow.put(rows, partition.skippingTo(gap.to(), epoch));
+        PositionRow.changeAll(rows, handle, known -> hasReadAll(known, partition) ? at(gap.to(), epoch, known) : known);
+        QueueChange skip = new QueueChange.Lease(0, List.of(), List.of(gap), List.of(), FirstLeases.UNKNOWN, true);
+        for (UUID queue : QueueRows.queuesOf(rows, handle)) {
+            var unused = QueueCommands.apply(handle, queue, skip, partition.logStart(), gap.to(), timeMicros, rows);
+        }
+    }
+
+    /** Such a group passes the gap, since the tools of Kafka compute its lag by subtraction. */
+    private static boolean hasReadAll(Position position, Partition partition) {
+        return position.offset() >= partition.recordsEnd()
+                && position.offset() <= partition.logEnd()
+                && position.pending().isEmpty();
+    }
+
+    private static Position at(long offset, int epoch, Position known) {
+        return new Position(
+                offset,
+                known.ownerEpoch(),
+                known.owner(),
+                epoch,
+                known.metadata(),
+                known.changedAtMicros(),
+                known.origin());
+    }
+}
