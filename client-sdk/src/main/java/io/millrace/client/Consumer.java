@@ -17,6 +17,8 @@ import io.millrace.replay.Span;
 import io.millrace.time.Backoff;
 import io.millrace.v1.GroupFence;
 import io.millrace.v1.Mark;
+import io.millrace.v1.OffsetAnswer;
+import io.millrace.v1.OffsetQuery;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -48,6 +50,9 @@ import org.jspecify.annotations.Nullable;
  * records of the other partitions.
  */
 public final class Consumer implements AutoCloseable {
+    /** A lag below this contains no skipped offsets, unless a partition has lost 900 million records. */
+    private static final long LAG_WITH_GAP = 100_000_000;
+
     final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
     private final ClusterView cluster;
     private final ConsumerConfig config;
@@ -514,7 +519,8 @@ public final class Consumer implements AutoCloseable {
 
     /**
      * Returns the lag of each partition: the log end offset minus the position, and never negative. Uses the log end
-     * from the last fetch response, or queries the broker if there was none.
+     * from the last fetch response, or queries the broker if there was none. Offsets that were skipped after a recovery,
+     * a restore or a failover do not count.
      */
     public Map<TopicPartition, Long> lag() {
         resolve();
@@ -531,7 +537,21 @@ public final class Consumer implements AutoCloseable {
         if (!unknown.isEmpty()) {
             endOffsets(unknown).forEach((each, end) -> lag.put(each, Math.max(0, end - session.position(id(each)))));
         }
+        lag.replaceAll((each, offsets) -> offsets < LAG_WITH_GAP ? offsets : Math.max(0, offsets - skippedAhead(each)));
         return lag;
+    }
+
+    private long skippedAhead(TopicPartition partition) {
+        OffsetQuery query = OffsetQuery.newBuilder()
+                .setPoint(Wire.startPoint(StartAt.offset(session.position(id(partition)))))
+                .build();
+        try {
+            return admin.listOffsets(List.of(partition), query).values().stream()
+                    .mapToLong(OffsetAnswer::getSkippedAfter)
+                    .sum();
+        } catch (OffsetOutOfRangeException e) {
+            return 0; // The next poll reports it.
+        }
     }
 
     /**

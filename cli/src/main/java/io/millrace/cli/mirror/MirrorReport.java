@@ -122,7 +122,8 @@ final class MirrorReport {
             String name = topic.name() + "/" + one.partition();
             if (one.promotionOffset().isPresent()) {
                 long from = one.promotionOffset().getAsLong();
-                lines.add(name + " is writable from " + from + "." + missing(from, one, isFailover));
+                lines.add(name + (isFailover ? " is writable after a gap from " : " is writable from ") + from + "."
+                        + missing(from, one, isFailover));
             } else if (topic.state() == MirrorTopic.State.PROMOTED
                     && one.logEnd().isEmpty()) {
                 lines.add(name + " is promoted, but its leader did not report from which offset.");

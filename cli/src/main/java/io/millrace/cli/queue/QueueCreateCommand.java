@@ -1,11 +1,11 @@
 package io.millrace.cli.queue;
 
-import io.millrace.client.PartitionDescription;
 import io.millrace.cli.command.ClientCommand;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.Quantities;
 import io.millrace.cli.output.Figures;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.PartitionDescription;
 import io.millrace.client.QueueLimits;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.QueueSummary;

@@ -58,6 +58,12 @@ final class JsonObjects {
         if (manifest.shardMillis() != manifest.id().timeMillis()) {
             json.put("shardMillis", manifest.shardMillis());
         }
+        Manifest.Defaults defaults = manifest.defaults();
+        if (defaults != null) {
+            json.putObject("defaults")
+                    .put("retentionMillis", defaults.retentionMillis())
+                    .put("retentionBytes", defaults.retentionBytes());
+        }
         ArrayNode repositories = json.putArray("repositories");
         manifest.repositories()
                 .forEach((number, id) ->
@@ -97,7 +103,11 @@ final class JsonObjects {
                         new ShardSnapshot(integer(entry, "shard"), parts(entry, "full"), parts(entry, "differential")));
             }
             long shardMillis = json.has("shardMillis") ? number(json, "shardMillis") : id.timeMillis();
-            return new Manifest(id, shardMillis, repositories, parts(json, "metadata"), shards);
+            JsonNode stored = json.get("defaults");
+            Manifest.Defaults defaults = stored == null
+                    ? null
+                    : new Manifest.Defaults(number(stored, "retentionMillis"), number(stored, "retentionBytes"));
+            return new Manifest(id, shardMillis, repositories, parts(json, "metadata"), shards, defaults);
         });
     }
 

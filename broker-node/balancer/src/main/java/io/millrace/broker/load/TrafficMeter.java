@@ -1,9 +1,9 @@
 package io.millrace.broker.load;
 
-import io.millrace.replication.state.row.OffsetGaps;
 import io.millrace.broker.balance.Load;
 import io.millrace.broker.balance.Timing;
 import io.millrace.replication.state.Partition;
+import io.millrace.replication.state.row.OffsetGaps;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -47,7 +47,10 @@ final class TrafficMeter {
                                 ? new Rate(partition.logEnd(), 0, 0)
                                 : new Rate(
                                         partition.logEnd(),
-                                        kept * before.bytes() + size * (double) OffsetGaps.written(partition.logEnd() - before.logEnd()),
+                                        kept * before.bytes()
+                                                + size
+                                                        * (double) OffsetGaps.written(
+                                                                partition.logEnd() - before.logEnd()),
                                         kept * before.seconds() + millis / 1e3));
             });
             rates = next;

@@ -1,7 +1,5 @@
 package io.millrace.broker.recovery;
 
-import io.millrace.replication.state.row.PartitionRow;
-import io.millrace.replication.state.Partition;
 import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.host.DataDirectory;
 import io.millrace.broker.host.RecoveryFiles;
@@ -18,6 +16,8 @@ import io.millrace.protocol.Faults;
 import io.millrace.replication.RaftVoter;
 import io.millrace.replication.checkpoint.ReplicaPaths;
 import io.millrace.replication.ratis.recovery.RaftDirectory;
+import io.millrace.replication.state.Partition;
+import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.storage.AppliedMark;
 import io.millrace.storage.PartitionIndex;
 import io.millrace.storage.Rows;
@@ -66,9 +66,7 @@ public final class DirectoryRecovery {
         this.input = input;
         this.plan = RecoveryPlanner.plan(input);
         this.state = state;
-        List<String> damage = state == State.NEW ? RecordDamage.of(directory, plan, time) : List.of();
-        this.description =
-                Stream.concat(PlanText.of(plan).stream(), damage.stream()).toList();
+        this.description = PlanText.of(plan);
     }
 
     /** Returns the report of a directory. After a recovery has changed the directory, it is the one from before. */
@@ -76,19 +74,19 @@ public final class DirectoryRecovery {
         RecoveryInput journal = directory.recovery().unfinished();
         journal = journal == null ? directory.recovery().finished() : journal;
         return journal == null
-                ? read(directory, time)
+                ? read(directory, true, time)
                 : journal.getReportsList().stream()
                         .filter(one -> one.getBroker() == directory.identity().brokerId())
                         .findAny()
                         .orElseThrow();
     }
 
-    private static SurvivorReport read(DataDirectory directory, Time time) {
+    private static SurvivorReport read(DataDirectory directory, boolean checksRecords, Time time) {
         if (directory.formation() == null) {
             throw Survivors.refused(
                     "The data directory does not belong to a member of a cluster, so it has no majority to recover.");
         }
-        return SurvivorReports.read(directory, time);
+        return SurvivorReports.read(directory, checksRecords, time);
     }
 
     /**
@@ -105,7 +103,8 @@ public final class DirectoryRecovery {
         if (finished != null && finished.equals(input(request, report(directory, time)))) {
             return new DirectoryRecovery(directory, time, finished, State.COMPLETE);
         }
-        return new DirectoryRecovery(directory, time, input(request, read(directory, time)), State.NEW);
+        return new DirectoryRecovery(
+                directory, time, input(request, read(directory, request.getReportsCount() > 0, time)), State.NEW);
     }
 
     /** Returns the input in the same form on every survivor. */
@@ -118,6 +117,7 @@ public final class DirectoryRecovery {
                 .addAllShards(new TreeSet<>(request.getShardsList()))
                 .setAllowEmpty(request.getAllowEmpty())
                 .setOffsetGap(request.getOffsetGap())
+                .addAllPreferredBrokers(request.getPreferredBrokersList())
                 .addAllReports(Stream.concat(others, Stream.of(own))
                         .sorted(Comparator.comparingInt(SurvivorReport::getBroker))
                         .toList())
@@ -133,7 +133,7 @@ public final class DirectoryRecovery {
         return plan.shards().isEmpty();
     }
 
-    /** Returns the plan, followed by the damage that only this survivor can find. */
+    /** Returns the plan as lines of text. */
     public List<String> description() {
         return description;
     }
@@ -218,7 +218,8 @@ public final class DirectoryRecovery {
             if (index.applied().raftIndex() < part.raftIndex()) {
                 try (PartitionIndex.Transaction rows = index.begin()) {
                     change(part, rows);
-                    rows.commit(new AppliedMark(part.term(), part.raftIndex(), index.applied().logEnd()));
+                    rows.commit(new AppliedMark(
+                            part.term(), part.raftIndex(), index.applied().logEnd()));
                 }
             }
             index.flush();

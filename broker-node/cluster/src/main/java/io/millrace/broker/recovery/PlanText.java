@@ -36,6 +36,9 @@ final class PlanText {
                 lines.add("  Later changes of topics, queues, users, rules, quotas and links may be missing.");
             } else {
                 partitions(plan.after(), part, lines);
+                if (part.source() != null) {
+                    lines.addAll(RecordDamage.describe(part.source(), plan.after()));
+                }
             }
         }
         plan.untouched().forEach(replica -> unknownTopics(plan.after(), replica, lines));

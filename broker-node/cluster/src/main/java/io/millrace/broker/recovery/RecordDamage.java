@@ -1,61 +1,48 @@
 package io.millrace.broker.recovery;
 
-import io.millrace.broker.host.DataDirectory;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.error.FaultException;
+import io.millrace.internal.v1.SurvivingReplica;
 import io.millrace.replication.extent.DamagedExtent;
 import io.millrace.replication.extent.ReplicaScan;
 import io.millrace.replication.extent.ScanVisitor;
 import io.millrace.storage.StorageException;
-import io.millrace.time.Time;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 
-/** Reads the records of a replica that is to replace those of other survivors, and describes its damage. Used once. */
+/** Finds and describes the damaged records of a surviving replica. Used once. */
 final class RecordDamage implements ScanVisitor {
     private static final int MAX_NAMED = 20;
 
-    private final ClusterImage image;
-    private final List<String> named = new ArrayList<>();
-    private long count;
+    private final SurvivingReplica.Builder report;
 
-    private RecordDamage(ClusterImage image) {
-        this.image = image;
+    private RecordDamage(SurvivingReplica.Builder report) {
+        this.report = report;
     }
 
-    /** Returns lines for the plan, about the replicas of this directory. Changes no file. */
-    static List<String> of(DataDirectory directory, RecoveryPlan plan, Time time) {
-        List<String> lines = new ArrayList<>();
-        for (RecoveryPlan.Part part : plan.shards()) {
-            if (part.broker() == directory.identity().brokerId()
-                    && part.shard() != ShardEntry.METADATA_SHARD
-                    && part.source() != null
-                    && part.holders().size() > 1) {
-                lines.addAll(new RecordDamage(plan.after()).check(directory, part, time));
-            }
-        }
-        return lines;
-    }
-
-    private List<String> check(DataDirectory directory, RecoveryPlan.Part part, Time time) {
-        try (StoppedReplica replica =
-                StoppedReplica.read(directory.root(), directory.identity().clusterId(), part.shard(), time)) {
-            var unused = new ReplicaScan(replica.shard().stored()).advance(this);
+    /** Reads all records of a data shard, and adds their damage to its report. Changes no file. */
+    static void check(StoppedReplica replica, SurvivingReplica.Builder report) {
+        try {
+            var unused = new ReplicaScan(replica.shard().stored()).advance(new RecordDamage(report));
         } catch (StorageException | FaultException e) {
-            named.add("  The check ended early: " + e.getMessage());
+            report.setDamagedRanges(report.getDamagedRanges() + 1);
         }
-        if (named.isEmpty()) {
-            return List.of();
-        }
+    }
+
+    /** Returns indented lines about the damaged records of a replica. */
+    static List<String> describe(SurvivingReplica replica, ClusterImage image) {
         List<String> lines = new ArrayList<>();
-        lines.add("");
-        lines.add("Shard " + part.shard() + " has DAMAGED records on broker " + part.broker()
-                + ", whose replica replaces the others. Copy the data directories of all survivors first.");
-        lines.addAll(named);
-        if (count > MAX_NAMED) {
-            lines.add("  " + (count - MAX_NAMED) + " further ranges are damaged.");
+        for (SurvivingReplica.DamagedRecords range : replica.getDamagedRecordsList()) {
+            UUID id = IdBytes.id(range.getTopicId());
+            Topic topic = image.topic(id);
+            lines.add("  " + (topic == null ? id : topic.qualifiedName()) + "/" + range.getPartition() + ": offsets "
+                    + range.getFirstOffset() + " to " + range.getLastOffset() + " may be unreadable");
+        }
+        if (replica.getDamagedRanges() > replica.getDamagedRecordsCount()) {
+            lines.add("  Further records may be unreadable. To list them, run: millrace inspect DIR");
         }
         return lines;
     }
@@ -67,11 +54,13 @@ final class RecordDamage implements ScanVisitor {
 
     @Override
     public void damaged(DamagedExtent extent) {
-        if (++count <= MAX_NAMED) {
-            Topic topic = image.topic(extent.partition().topic());
-            named.add("  " + (topic == null ? extent.partition().topic() : topic.qualifiedName()) + "/"
-                    + extent.partition().number() + ": offsets " + extent.from() + " to "
-                    + extent.row().lastOffset() + " may be unreadable");
+        report.setDamagedRanges(report.getDamagedRanges() + 1);
+        if (report.getDamagedRecordsCount() < MAX_NAMED) {
+            report.addDamagedRecordsBuilder()
+                    .setTopicId(IdBytes.of(extent.partition().topic()))
+                    .setPartition(extent.partition().number())
+                    .setFirstOffset(extent.from())
+                    .setLastOffset(extent.row().lastOffset());
         }
     }
 }

@@ -1,6 +1,5 @@
 package io.millrace.broker.recovery;
 
-import io.millrace.replication.state.row.OffsetGaps;
 import com.google.common.hash.Hashing;
 import com.google.common.primitives.Longs;
 import io.millrace.broker.metadata.image.BrokerEntry;
@@ -19,6 +18,7 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.gap.OffsetGap;
 import io.millrace.replication.state.recovery.ShardAlignment;
 import io.millrace.replication.state.recovery.ShardContents;
+import io.millrace.replication.state.row.OffsetGaps;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -27,6 +27,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -35,6 +36,7 @@ import java.util.UUID;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Computes the {@link RecoveryPlan}. Pure, so the same input gives the same plan on every survivor and after a crash. */
 final class RecoveryPlanner {
@@ -43,7 +45,6 @@ final class RecoveryPlanner {
 
     /** No other replica may be able to continue the log of the recovered one. */
     static final long INDEX_GAP = 1L << 32;
-
 
     private static final ShardAlignment NO_CHANGE = new ShardAlignment(Map.of(), Map.of(), Set.of(), null);
 
@@ -65,7 +66,7 @@ final class RecoveryPlanner {
         ClusterImage before = survivors.image();
         SortedMap<Integer, SurvivingReplica> newest = new TreeMap<>();
         for (int shard : survivors.shards()) {
-            Survivors.Replica replica = survivors.newest(shard);
+            Survivors.Replica replica = chosen(shard);
             if (replica != null && shard != ShardEntry.METADATA_SHARD && !ShardChanges.wasRemoved(before, shard)) {
                 newest.put(shard, replica.state());
             }
@@ -100,6 +101,10 @@ final class RecoveryPlanner {
 
     /** A replica without a report could be newer, or could be made the only voter by another plan. */
     private void checkReports() {
+        if (!survivors.brokers().containsAll(input.getPreferredBrokersList())) {
+            throw Survivors.refused(
+                    "--prefer must name surviving brokers: " + Survivors.list(survivors.brokers()) + ".");
+        }
         ClusterImage known = survivors.image();
         Set<Integer> needed = new TreeSet<>();
         if (input.getShardsCount() == 0) {
@@ -137,11 +142,12 @@ final class RecoveryPlanner {
             if (input.getShardsCount() > 0 && !input.getShardsList().contains(shard)) {
                 continue;
             }
-            Survivors.Replica newest = survivors.newest(shard);
+            Survivors.Replica newest = chosen(shard);
             SurvivingReplica state = newest == null ? SurvivingReplica.getDefaultInstance() : newest.state();
             ShardAlignment alignment = alignment(shard, state);
             if (!survivors.hasMajority(shard) || (recoversMetadata && disagrees(state, alignment))) {
                 checkMetadataIsCurrent(state);
+                checkReplaced(shard);
                 parts.add(part(shard, alignment));
             } else if (recoversMetadata && newest != null) {
                 untouched.add(newest);
@@ -163,6 +169,51 @@ final class RecoveryPlanner {
         return new RecoveryPlan(id, survivors.image(), image, parts, untouched, lost, gap());
     }
 
+    /** Returns the replica with which a shard continues: the newest one, unless that is damaged and another is preferred. */
+    private Survivors.@Nullable Replica chosen(int shard) {
+        Survivors.Replica newest = survivors.newest(shard);
+        return newest == null || newest.state().getDamagedRanges() == 0
+                ? newest
+                : preferred(shard).orElse(newest);
+    }
+
+    private Optional<Survivors.Replica> preferred(int shard) {
+        return input.getPreferredBrokersList().stream()
+                .flatMap(broker -> readable(shard).stream().filter(one -> one.broker() == broker))
+                .findFirst();
+    }
+
+    private List<Survivors.Replica> readable(int shard) {
+        return survivors.of(shard).stream()
+                .filter(one -> one.state().getHasState())
+                .toList();
+    }
+
+    /** Either choice gives up acknowledged records, and the replaced replicas are deleted. So only the operator may choose. */
+    private void checkReplaced(int shard) {
+        Survivors.Replica newest = survivors.newest(shard);
+        if (newest == null
+                || newest.state().getDamagedRanges() == 0
+                || readable(shard).size() == 1
+                || preferred(shard).isPresent()) {
+            return;
+        }
+        List<String> lines = new ArrayList<>();
+        lines.add("The newest replica of shard " + shard
+                + " has DAMAGED records, and would replace replicas that may have them intact.");
+        for (Survivors.Replica one : readable(shard)) {
+            lines.add("Broker " + one.broker() + " has the entries up to "
+                    + one.state().getLastIndex()
+                    + (one.state().getDamagedRanges() == 0
+                            ? ", and its records are intact."
+                            : ", and damaged records:"));
+            lines.addAll(RecordDamage.describe(one.state(), image));
+        }
+        lines.add(
+                "Save the records that only one survivor has with `millrace inspect DIR --export`. Then choose the replica with --prefer BROKER.");
+        throw Survivors.refused(String.join("\n", lines));
+    }
+
     private OffsetGap gap() {
         if (input.getOffsetGap() < 0 || input.getOffsetGap() > OffsetGaps.SIZE) {
             throw Survivors.refused("--offset-gap must be from 0 to " + OffsetGaps.SIZE + ".");
@@ -178,7 +229,7 @@ final class RecoveryPlanner {
     }
 
     private RecoveryPlan.Part part(int shard, ShardAlignment alignment) {
-        Survivors.Replica newest = survivors.newest(shard);
+        Survivors.Replica newest = chosen(shard);
         // Without a replica, the other shards give the best estimate of the position.
         List<SurvivingReplica> known = (newest == null ? survivors.all() : survivors.of(shard).stream())
                 .map(Survivors.Replica::state)

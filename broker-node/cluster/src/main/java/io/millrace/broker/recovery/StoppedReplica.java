@@ -12,9 +12,7 @@ import io.millrace.replication.checkpoint.ReplicaPaths;
 import io.millrace.replication.ratis.recovery.RaftDirectory;
 import io.millrace.replication.ratis.recovery.RaftLogReplay;
 import io.millrace.replication.shard.Shard;
-import io.millrace.storage.Extent;
 import io.millrace.storage.FailStop;
-import io.millrace.storage.LogPosition;
 import io.millrace.storage.PartitionIndex;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.file.DiskFiles;
@@ -25,13 +23,10 @@ import io.millrace.storage.log.LogConfig;
 import io.millrace.storage.log.SegmentedShardLog;
 import io.millrace.storage.log.ShardLogs;
 import io.millrace.time.Time;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.UUID;
 import java.util.function.Function;
-import java.util.zip.CRC32C;
 
 /** The files of a replica whose broker is stopped, with all entries of its Raft log applied. Used by one thread. */
 final class StoppedReplica implements AutoCloseable {

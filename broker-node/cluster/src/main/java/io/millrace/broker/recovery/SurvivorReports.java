@@ -23,8 +23,12 @@ import java.util.List;
 final class SurvivorReports {
     private SurvivorReports() {}
 
-    /** Faults: NEWER_FORMAT; DIRECTORY_NOT_WRITABLE if a replica is unreadable for another reason than damage. */
-    static SurvivorReport read(DataDirectory directory, Time time) {
+    /**
+     * Faults: NEWER_FORMAT; DIRECTORY_NOT_WRITABLE if a replica is unreadable for another reason than damage.
+     *
+     * @param checksRecords whether to read all records, so that replicas can be compared
+     */
+    static SurvivorReport read(DataDirectory directory, boolean checksRecords, Time time) {
         Identity identity = directory.identity();
         SurvivorReport.Builder report = SurvivorReport.newBuilder()
                 .setClusterId(IdBytes.of(identity.clusterId()))
@@ -38,7 +42,11 @@ final class SurvivorReports {
                 continue;
             }
             try (StoppedReplica stopped = StoppedReplica.read(directory.root(), identity.clusterId(), shard, time)) {
-                report.addReplicas(describe(stopped, replica.clone(), report));
+                SurvivingReplica.Builder described = describe(stopped, replica.clone(), report);
+                if (checksRecords && described.getHasState() && shard != ShardEntry.METADATA_SHARD) {
+                    RecordDamage.check(stopped, described);
+                }
+                report.addReplicas(described);
             } catch (StorageException e) {
                 if (e.kind() != StorageException.Kind.CORRUPT) {
                     throw StorageFaults.of(shard, e);

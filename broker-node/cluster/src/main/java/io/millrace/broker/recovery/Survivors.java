@@ -30,11 +30,12 @@ import org.jspecify.annotations.Nullable;
  * cannot be carried out fails with INVALID_CONFIG.
  */
 final class Survivors {
-    /** The order of Raft's elections. Of equal logs, a sound one comes last, and then that of the lowest broker ID. */
+    /** The order of Raft's elections. Of equal logs, the least damaged one comes last, and then that of the lowest broker ID. */
     private static final Comparator<Replica> BY_LOG = Comparator.<Replica>comparingLong(
                     one -> one.state().getLastTerm())
             .thenComparingLong(one -> one.state().getLastIndex())
             .thenComparing(Replica::isSound)
+            .thenComparingLong(one -> -one.state().getDamagedRanges())
             .thenComparingInt(one -> -one.broker());
 
     private final SortedMap<Integer, SurvivorReport> reports = new TreeMap<>();

@@ -417,7 +417,7 @@ public record BrokerConfig(
             Duration requestTimeout,
             Duration retentionTime,
             long retentionBytes,
-            boolean offloads) {
+            Settings.Offload offload) {
         public Defaults {
             Settings.DEFAULT_PARTITIONS.check(partitions);
             Settings.REQUEST_TIMEOUT.check(requestTimeout);

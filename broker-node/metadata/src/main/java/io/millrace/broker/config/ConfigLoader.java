@@ -246,7 +246,7 @@ public final class ConfigLoader {
                         value(Settings.REQUEST_TIMEOUT),
                         value(Settings.RETENTION_TIME),
                         value(Settings.RETENTION_BYTES),
-                        value(Settings.DEFAULT_OFFLOAD) == Settings.Offload.ON),
+                        value(Settings.DEFAULT_OFFLOAD)),
                 kafka(),
                 amqp(),
                 ProtocolPort.of(value(Settings.SCHEMA_REGISTRY_HOST), value(Settings.SCHEMA_REGISTRY_PORT)),

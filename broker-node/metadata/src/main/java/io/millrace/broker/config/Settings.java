@@ -320,9 +320,9 @@ public final class Settings {
     public static final Setting<Offload> DEFAULT_OFFLOAD = clusterWide(Setting.choice(
             "defaults.offload",
             Offload.class,
-            "on",
-            "Default for the topic setting offload. With off, records are backed up but stay on the local disks, and"
-                    + " offloaded or restored records are recalled."));
+            "auto",
+            "Default for the topic setting offload. With auto, it is on only for topics with a local retention. With on,"
+                    + " the records of any topic leave a disk that is nearly full. With off, none do."));
     public static final Setting<Integer> KAFKA_PORT = Setting.number(
             "kafka.port",
             -1,
@@ -752,6 +752,7 @@ public final class Settings {
 
     /** The values of {@code defaults.offload}. */
     public enum Offload {
+        AUTO,
         ON,
         OFF
     }

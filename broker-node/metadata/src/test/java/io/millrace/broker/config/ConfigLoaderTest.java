@@ -64,7 +64,8 @@ final class ConfigLoaderTest {
                                 Duration.ofDays(7),
                                 Duration.ofHours(1),
                                 Duration.ofSeconds(30)),
-                        new BrokerConfig.Defaults(4, 1, true, Duration.ofSeconds(30), Duration.ZERO, 0, true),
+                        new BrokerConfig.Defaults(
+                                4, 1, true, Duration.ofSeconds(30), Duration.ZERO, 0, Settings.Offload.AUTO),
                         new BrokerConfig.Kafka(
                                 ProtocolPort.usual(9092),
                                 "127.0.0.1",

@@ -1,6 +1,5 @@
 package io.millrace.broker.command;
 
-import io.millrace.replication.state.row.OffsetGaps;
 import io.millrace.broker.host.DataDirectory;
 import io.millrace.broker.host.RecoveryFiles;
 import io.millrace.broker.process.ExitCode;
@@ -10,6 +9,7 @@ import io.millrace.error.FaultException;
 import io.millrace.internal.v1.RecoveryInput;
 import io.millrace.internal.v1.SurvivorReport;
 import io.millrace.protocol.Faults;
+import io.millrace.replication.state.row.OffsetGaps;
 import io.millrace.time.Time;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -77,6 +77,14 @@ public final class RecoverCommand implements Callable<Integer> {
     @Option(names = "--report", paramLabel = "FILE", description = "Only write this broker's report to the file.")
     private @Nullable Path report;
 
+    @Option(
+            names = "--prefer",
+            split = ",",
+            paramLabel = "BROKER",
+            description =
+                    "If the newest replica of a shard has damaged records, continue with that of the first of these brokers.")
+    private List<Integer> preferred = new ArrayList<>();
+
     @Option(names = "--allow-empty", description = "Start a shard without a surviving replica empty.")
     private boolean allowsEmpty;
 
@@ -124,6 +132,7 @@ public final class RecoverCommand implements Callable<Integer> {
                 && !(lost.isEmpty()
                         && shards.isEmpty()
                         && reports.isEmpty()
+                        && preferred.isEmpty()
                         && !allowsEmpty
                         && offsetGap == OffsetGaps.SIZE
                         && !isDryRun)) {
@@ -173,6 +182,7 @@ public final class RecoverCommand implements Callable<Integer> {
                 .addAllShards(shards)
                 .setAllowEmpty(allowsEmpty)
                 .setOffsetGap(offsetGap)
+                .addAllPreferredBrokers(preferred)
                 .addAllReports(reports.stream().map(RecoverCommand::readReport).toList())
                 .build();
         DirectoryRecovery recovery = DirectoryRecovery.plan(directory, request, time);

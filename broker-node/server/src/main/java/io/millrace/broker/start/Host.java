@@ -123,7 +123,7 @@ public record Host(
                 new TopicConfigs(
                         config.limits().maxBatchBytes(),
                         clusterSettings,
-                        config.defaults().offloads()));
+                        config.defaults().offload()));
     }
 
     /** Reports the progress of the start to a service manager, until the broker is ready. */

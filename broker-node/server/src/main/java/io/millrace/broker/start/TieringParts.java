@@ -1,6 +1,7 @@
 package io.millrace.broker.start;
 
 import io.millrace.broker.config.BackupConfig;
+import io.millrace.broker.config.Security;
 import io.millrace.broker.controller.ControllerRuntime;
 import io.millrace.broker.lifecycle.StartedParts;
 import io.millrace.broker.periodic.PeriodicTasks;
@@ -62,6 +63,7 @@ public record TieringParts(TieredStorage storage, StoreRegistration registration
                 config.interval(),
                 () -> host.clusterSettings().retention().backups(),
                 () -> host.clusterSettings().forDeletion().backups(),
+                host.topicConfigs(),
                 config.verifyInterval(),
                 // In a directory, deleting the temporary file of a write makes that write fail.
                 repositories.url().startsWith("s3://") ? S3Settings.TIMEOUT : Duration.ZERO,
@@ -80,6 +82,9 @@ public record TieringParts(TieredStorage storage, StoreRegistration registration
                                 new Restores(
                                         built.core().metadata(),
                                         repositories,
+                                        host.topicConfigs(),
+                                        () -> !host.tls().isRequired()
+                                                && host.config().tls().security() == Security.AUTO,
                                         host.environment().random()),
                                 new Verifications(
                                         built.core().metadata(),
@@ -126,7 +131,12 @@ public record TieringParts(TieredStorage storage, StoreRegistration registration
                         new ControllerRuntime<>(
                                 role.metadataLeadership(),
                                 term -> new RestoreCoordinator(
-                                        term, built.commands(), repositories, host.nanos(), wallMillis)));
+                                        term,
+                                        built.commands(),
+                                        repositories,
+                                        host.topicConfigs(),
+                                        host.nanos(),
+                                        wallMillis)));
         return () -> tasks.every("restores", Duration.ZERO, RESTORE_EVERY, restores.task(RestoreCoordinator::tick));
     }
 

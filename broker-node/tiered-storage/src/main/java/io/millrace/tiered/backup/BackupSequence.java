@@ -19,6 +19,7 @@ import io.millrace.objects.format.Repository;
 import io.millrace.objects.format.SnapshotPart;
 import io.millrace.objects.format.SnapshotWriter;
 import io.millrace.protocol.Faults;
+import io.millrace.replication.state.Retention;
 import io.millrace.storage.PackId;
 import io.millrace.tiered.repository.Repositories;
 import io.millrace.tiered.repository.StoreFaults;
@@ -276,12 +277,14 @@ final class BackupSequence {
                     PartMessages.decode(report.getFullList()),
                     PartMessages.decode(report.getDifferentialList())));
         }
+        Retention defaults = services.configs().defaults().retention();
         Manifest manifest = new Manifest(
                 new ManifestId(begun.number(), snapshot.dateMillis(), begun.token()),
                 snapshot.shardMillis(),
                 used,
                 metadata,
-                shards);
+                shards,
+                new Manifest.Defaults(defaults.millis(), defaults.bytes()));
         // The manifest may exist after a failure. Garbage collection then keeps only its parts, so only those are
         // reused.
         last = new Point(manifest, false, restorable, snapshot.shards());

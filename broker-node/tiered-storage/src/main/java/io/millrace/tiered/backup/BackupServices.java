@@ -1,6 +1,7 @@
 package io.millrace.tiered.backup;
 
 import io.millrace.broker.metadata.routing.Router;
+import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.tiered.repository.OverlappedReads;
 import io.millrace.tiered.repository.Repositories;
 import java.time.Duration;
@@ -23,6 +24,7 @@ public record BackupServices(
         Duration interval,
         Supplier<Duration> retention,
         Supplier<Duration> expiry,
+        TopicConfigs configs,
         Duration verifyInterval,
         Duration lateWrites,
         RandomGenerator random,

@@ -138,10 +138,6 @@ public final class Evictor {
         return topic != null && configs.of(topic).offloads();
     }
 
-    private static boolean hasLimit(Tiering settings) {
-        return settings.localMillis() != Retention.UNLIMITED || settings.localBytes() != Retention.UNLIMITED;
-    }
-
     private final class LedShard {
         private final Shard shard;
         private Iterator<Partition> round = List.<Partition>of().iterator();
@@ -243,7 +239,7 @@ public final class Evictor {
         private List<ExtentRow> beyondRetention() {
             if (!round.hasNext()) {
                 round = shard.table()
-                        .written(topic -> offloads(topic) && hasLimit(settings(topic)))
+                        .written(topic -> offloads(topic) && settings(topic).hasLocalRetention())
                         .iterator();
             }
             return !round.hasNext() ? List.of() : shard.blockIndex().read(this::beyondRetention);

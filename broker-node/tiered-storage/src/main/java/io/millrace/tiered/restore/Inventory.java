@@ -8,6 +8,8 @@ import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
 import io.millrace.objects.format.Manifest;
 import io.millrace.protocol.Faults;
+import io.millrace.replication.state.Retention;
+import io.millrace.storage.index.ExtentRow;
 import io.millrace.tiered.admin.BackupMessages;
 import io.millrace.v1.RestoreSummary;
 import io.millrace.v1.RestoreSummary.Damage;
@@ -53,6 +55,12 @@ final class Inventory {
         private long records;
         private long bytes;
         private int leaderEpoch;
+        private long oldestBlockMillis = Long.MAX_VALUE;
+
+        /** The bytes of the current partition after its first block; -1: it has had no block yet. */
+        private long laterBytes;
+
+        private long mostLaterBytes;
     }
 
     private Inventory(RestorePoint point, RestoreMapping mapping, PackListing packs) {
@@ -101,6 +109,7 @@ final class Inventory {
         Totals sums = totals(section.topic());
         if (entry.hasPartition()) {
             sums.partitions++;
+            sums.laterBytes = -1;
             sums.leaderEpoch = Math.max(sums.leaderEpoch, entry.getPartition().getLeaderEpoch());
         } else if (entry.hasPosition()) {
             groupsWithPositions.add(entry.getPosition().getGroupId());
@@ -114,6 +123,11 @@ final class Inventory {
                 long readable = block.getLastOffset() + 1 - section.partition().getLogStart();
                 sums.records += Math.min(block.getRecords(), readable);
                 sums.bytes += block.getLength();
+                sums.laterBytes = sums.laterBytes < 0 ? 0 : sums.laterBytes + block.getLength();
+                sums.mostLaterBytes = Math.max(sums.mostLaterBytes, sums.laterBytes);
+                if (block.getAppendedMillis() != ExtentRow.UNKNOWN) {
+                    sums.oldestBlockMillis = Math.min(sums.oldestBlockMillis, block.getAppendedMillis());
+                }
                 newestPacks.merge(block.getRepository(), block.getPackNumber(), Math::max);
                 if (!section.isBackedUp()) {
                     partlyBackedUp.add(section.partition());
@@ -165,6 +179,13 @@ final class Inventory {
     /** A partition is restored empty if its backup is off, and it has no block from before that. */
     boolean hasRecords(PartitionSections.Section section) {
         return section.isBackedUp() || partlyBackedUp.contains(section.partition());
+    }
+
+    /** Returns whether a retention would delete a block of a topic as soon as it is restored. */
+    boolean exceeds(Topic topic, Retention limits) {
+        Totals sums = totals(topic);
+        return point.manifest().shardMillis() - sums.oldestBlockMillis >= limits.millis()
+                || sums.mostLaterBytes >= limits.bytes();
     }
 
     boolean isIntact(SnapshotEntry.Block block) {

@@ -1,12 +1,9 @@
 package io.millrace.tiered.restore;
 
 import com.google.common.collect.Iterables;
-import com.google.common.collect.Lists;
 import io.millrace.broker.metadata.backup.ErasedTopics;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
-import io.millrace.objects.format.ManifestId;
-import io.millrace.objects.store.ObjectStoreException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -46,20 +43,10 @@ record LaterErasures(
      * of this cluster if it has left that repository or restored from it. Blocks.
      */
     static LaterErasures read(RestorePoint point, ClusterImage own) {
-        RestorePoint newest = point;
-        String reason = "repository " + point.repository().id() + " has no later restore point";
-        for (ManifestId id :
-                Lists.reverse(point.repository().manifests(number(point) + 1).toList())) {
-            try {
-                newest = RestorePoint.read(point.repository(), id);
-                break;
-            } catch (ObjectStoreException e) {
-                if (!e.isLoss()) {
-                    throw e;
-                }
-                reason = "the restore points from number " + id.number() + " on cannot be read. " + e.getMessage();
-            }
-        }
+        RestorePoint.Newest found = point.newest();
+        RestorePoint newest = found.point();
+        String reason = Objects.requireNonNullElse(
+                found.damage(), "repository " + point.repository().id() + " has no later restore point");
         List<History> histories = new ArrayList<>();
         if (number(newest) > number(point)) {
             histories.add(new History(newest.image(), number(point)));

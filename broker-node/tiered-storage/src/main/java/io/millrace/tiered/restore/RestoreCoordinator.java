@@ -7,6 +7,7 @@ import io.millrace.broker.metadata.replica.MetadataTerm;
 import io.millrace.broker.metadata.replica.RestoreEntries;
 import io.millrace.broker.metadata.restore.RestoreChanges;
 import io.millrace.broker.metadata.routing.ShardCommands;
+import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -39,6 +40,7 @@ public final class RestoreCoordinator implements Controller {
 
     private final RestoreRun.Cluster cluster;
     private final Repositories repositories;
+    private final TopicConfigs configs;
     private final LongSupplier wallMillis;
     private long attemptNanos;
     private long lockCheckNanos;
@@ -50,10 +52,12 @@ public final class RestoreCoordinator implements Controller {
             MetadataTerm term,
             ShardCommands commands,
             Repositories repositories,
+            TopicConfigs configs,
             LongSupplier nanos,
             LongSupplier wallMillis) {
         this.cluster = new RestoreRun.Cluster(term, commands, nanos);
         this.repositories = repositories;
+        this.configs = configs;
         this.wallMillis = wallMillis;
         this.attemptNanos = nanos.getAsLong();
         this.lockCheckNanos = attemptNanos;
@@ -91,7 +95,7 @@ public final class RestoreCoordinator implements Controller {
             throw expired(restore);
         }
         RestorePoint point = RestorePoint.read(source, manifest);
-        RestoreMapping mapping = new RestoreMapping(point.image(), restore);
+        RestoreMapping mapping = RestoreMapping.of(point, restore, configs);
         Inventory inventory = Inventory.of(point, mapping);
         lock(restore, point, inventory.newestPacks());
         inventory.requireUsable();

@@ -16,6 +16,7 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.layout.Affinity;
 import io.millrace.broker.metadata.layout.Balance;
 import io.millrace.broker.metadata.restore.RestoreChanges;
+import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.internal.v1.RestoreRow;
@@ -34,7 +35,19 @@ import org.jspecify.annotations.Nullable;
  * Selects what a restore takes from the source's metadata, and gives it the names, ids and shards of this cluster. Pure,
  * so every leader that continues the restore gets the same results.
  */
-record RestoreMapping(ClusterImage source, RestoreRow restore) {
+record RestoreMapping(ClusterImage source, RestoreRow restore, RestoredRetention retention) {
+    /** Creates the mapping of a verification, which creates no topic. */
+    RestoreMapping(ClusterImage source, RestoreRow restore) {
+        this(source, restore, RestoredRetention.UNCHANGED);
+    }
+
+    static RestoreMapping of(RestorePoint point, RestoreRow restore, TopicConfigs own) {
+        return new RestoreMapping(
+                point.image(),
+                restore,
+                new RestoredRetention(
+                        point.manifest().defaults(), own.defaults().retention()));
+    }
 
     /** Returns the source's topics that are restored, by name. */
     List<Topic> topics() {
@@ -108,7 +121,9 @@ record RestoreMapping(ClusterImage source, RestoreRow restore) {
                 .toList();
         Topic kept =
                 restore.hasTopic() ? topic.withQueueConfig(topic.queueConfig().withoutClients()) : topic;
-        return kept.copiedAs(id(topic.id()), name(topic))
+        return retention
+                .applyTo(kept)
+                .copiedAs(id(topic.id()), name(topic))
                 .withPartitions(partitions)
                 .withQueues(queues(topic))
                 .withAffinity(affinity)
@@ -197,9 +212,8 @@ record RestoreMapping(ClusterImage source, RestoreRow restore) {
                 && (queue == null || queue.state() != QueueEntry.State.LIVE);
     }
 
-    /** Returns the source's users, tokens and rules. No token may log in as another user of the same name. */
-    AccessImage access(AccessImage target) {
-        AccessImage former = source.access();
+    /** Returns the users, tokens and rules to add. No token may log in as another user of the same name. */
+    AccessImage access(AccessImage former, AccessImage target) {
         Map<String, Token> tokens = new HashMap<>(former.tokens());
         tokens.values().removeIf(token -> isOtherUser(token.user(), target));
         return new AccessImage(former.users(), former.deleted(), tokens, new TreeSet<>(former.storedRules()));

@@ -1,6 +1,7 @@
 package io.millrace.tiered.restore;
 
 import com.google.common.collect.Iterators;
+import com.google.common.collect.Lists;
 import io.millrace.backup.v1.SnapshotEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.snapshot.MetadataSnapshot;
@@ -10,6 +11,7 @@ import io.millrace.objects.format.Manifest;
 import io.millrace.objects.format.ManifestId;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.format.SnapshotPart;
+import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.protocol.Faults;
 import io.millrace.protocol.UnknownFields;
 import io.millrace.replication.state.snapshot.EntryValidation;
@@ -17,7 +19,9 @@ import io.millrace.replication.state.snapshot.SnapshotMerge;
 import java.time.Instant;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A restore point with its metadata. Immutable. Methods block on the object store, and throw its exceptions.
@@ -29,6 +33,35 @@ record RestorePoint(Repository repository, Manifest manifest, ClusterImage image
     static RestorePoint read(Repository repository, ManifestId id) {
         Manifest manifest = repository.manifest(id);
         return new RestorePoint(repository, manifest, MetadataSnapshot.read(entries(repository, manifest.metadata())));
+    }
+
+    /**
+     * The newest intact restore point of a repository.
+     *
+     * @param damage says which later ones cannot be read; null: there are none
+     */
+    record Newest(RestorePoint point, @Nullable String damage) {}
+
+    /** Returns the newest intact restore point of the same repository, which may be this one. */
+    Newest newest() {
+        String damage = null;
+        for (ManifestId id :
+                Lists.reverse(repository.manifests(manifest.id().number() + 1).toList())) {
+            try {
+                return new Newest(read(repository, id), damage);
+            } catch (ObjectStoreException e) {
+                if (!e.isLoss()) {
+                    throw e;
+                }
+                damage = "the restore points from number " + id.number() + " on cannot be read. " + e.getMessage();
+            }
+        }
+        return new Newest(this, damage);
+    }
+
+    /** Returns whether a cluster has written this restore point. */
+    boolean isOf(ClusterImage cluster) {
+        return Objects.equals(image.clusterId(), cluster.clusterId());
     }
 
     Instant time() {

@@ -1,12 +1,12 @@
 package io.millrace.tiered.restore;
 
-import io.millrace.broker.metadata.image.Formats;
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.millrace.backup.v1.SnapshotEntry;
 import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.quota.QuotaKey;
@@ -93,7 +93,9 @@ final class RestoreRun {
             var unused = forEachGroup(
                     (scope, group) -> complete(scope, group, Objects.requireNonNull(groups.get(group.getId()))));
             if (isWholeCluster) {
-                entries.addAccess(mapping.access(runningImage().access()));
+                RestoredAccess access = RestoredAccess.of(point, point.newest().point(), runningImage());
+                entries.addAccess(
+                        mapping.access(access.restored(), runningImage().access()));
                 addQuotas();
             }
             entries.end(restoredPartitions, "");
@@ -174,7 +176,7 @@ final class RestoreRun {
                         .numberOf(UUID.fromString(point.repository(number).id())),
                 shard -> writers.computeIfAbsent(
                         shard, any -> new RowWriter(shard, cluster.commands(), cluster.nanos(), this::advance)),
- mapping.keepsNames() && image.has(Formats.Capability.OFFSET_GAPS));
+                mapping.keepsNames() && image.has(Formats.Capability.OFFSET_GAPS));
         for (Manifest.ShardSnapshot shard : point.manifest().shards()) {
             ShardCopy copy = new ShardCopy(mapping, inventory, target, shard.shard());
             point.read(shard, copy);

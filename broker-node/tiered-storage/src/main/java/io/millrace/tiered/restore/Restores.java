@@ -1,13 +1,16 @@
 package io.millrace.tiered.restore;
 
+import com.google.common.collect.Lists;
 import io.millrace.broker.access.AccessImage;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.replica.RestoreEntries;
 import io.millrace.broker.metadata.restore.RestoreChanges;
+import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
@@ -24,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
@@ -39,13 +43,23 @@ public final class Restores {
 
     private final MetadataShard metadata;
     private final Repositories repositories;
+    private final TopicConfigs configs;
+    private final BooleanSupplier isOpenByDefault;
     private final RandomGenerator random;
 
     private final SingleReader planning = new SingleReader();
 
     private record Prepared(RestoreRow restore, Set<UUID> repositories, Inventory inventory, RestoreSummary plan) {}
 
-    public Restores(MetadataShard metadata, Repositories repositories, RandomGenerator random) {
+    /** @param isOpenByDefault whether clients need no login, although no operator has chosen that */
+    public Restores(
+            MetadataShard metadata,
+            Repositories repositories,
+            TopicConfigs configs,
+            BooleanSupplier isOpenByDefault,
+            RandomGenerator random) {
+        this.configs = configs;
+        this.isOpenByDefault = isOpenByDefault;
         this.metadata = metadata;
         this.repositories = repositories;
         this.random = random;
@@ -133,6 +147,7 @@ public final class Restores {
         RestorePoint point = points.choose(request);
         ClusterImage image = metadata.image();
         checkFormats(point.image(), image);
+        checkSecurity(point, image);
         Set<UUID> used = new TreeSet<>(Set.of(uuid(point, point.repository().id())));
         point.manifest().repositories().values().forEach(id -> used.add(uuid(point, id)));
         RestoreRow.Builder restore = intent(request, point)
@@ -140,8 +155,7 @@ public final class Restores {
                 .setKeepsIds(request.topic() == null
                         && used.stream().allMatch(id -> image.backups().numberOf(id) == 0));
         ClusterImage begun = changed(image, RestoreChanges.begin(image, restore.build(), List.copyOf(used)));
-        RestoreMapping mapping =
-                new RestoreMapping(point.image(), begun.backups().restore());
+        RestoreMapping mapping = RestoreMapping.of(point, begun.backups().restore(), configs);
         List<Topic> topics = mapping.topics();
         if (request.topic() != null && topics.isEmpty()) {
             throw Faults.failed(
@@ -149,6 +163,9 @@ public final class Restores {
                     Topic.resource(request.topic().source().name()),
                     "Topic " + request.topic().source() + " is not in " + point
                             + ". Choose a time at which it existed with --at, or another repository with --from.");
+        }
+        if (mapping.keepsNames()) {
+            image.require(Formats.Capability.OFFSET_GAPS, "A restore under the original names");
         }
         List<String> warnings = new ArrayList<>(tryOut(begun, mapping));
         if (image.backups().current() == 0) {
@@ -175,8 +192,66 @@ public final class Restores {
             warnings.add(message);
         }
         Inventory inventory = Inventory.of(point, mapping);
-        RestoreSummary plan = inventory.plan(request.topic() == null ? newUsers(point, image.access()) : 0, warnings);
+        if (!point.isOf(image)) {
+            checkRetention(point, mapping, inventory, warnings);
+        }
+        int users = request.topic() == null ? planAccess(point, image, warnings) : 0;
+        RestoreSummary plan = inventory.plan(users, warnings);
         return new Prepared(restore.setPartitions(plan.getPartitions()).build(), used, inventory, plan);
+    }
+
+    private void checkSecurity(RestorePoint point, ClusterImage own) {
+        if (isOpenByDefault.getAsBoolean()
+                && !point.isOf(own)
+                && !point.image().access().users().isEmpty()) {
+            throw Faults.invalid(
+                    "backup",
+                    "The source of " + point + " had users, but this cluster would serve its records without a login."
+                            + " Start the brokers with --security on, or with --security off to allow that.");
+        }
+    }
+
+    private static void checkRetention(
+            RestorePoint point, RestoreMapping mapping, Inventory inventory, List<String> warnings) {
+        RestoredRetention retention = mapping.retention();
+        List<Topic> limited = mapping.topics().stream()
+                .filter(topic -> !retention.imposedOn(topic).isForever())
+                .toList();
+        List<QualifiedName> exceeding = limited.stream()
+                .filter(topic -> inventory.exceeds(topic, retention.imposedOn(topic)))
+                .map(Topic::qualifiedName)
+                .toList();
+        if (!exceeding.isEmpty()) {
+            throw Faults.invalid(
+                    "backup",
+                    "The default retention of this cluster would delete records of " + point
+                            + ", which does not contain the defaults of its source. Topics: " + names(exceeding)
+                            + ". Start the brokers without defaults.retention-time and defaults.retention-bytes, and"
+                            + " set the retention after the restore.");
+        }
+        warn(
+                warnings,
+                "These topics get this cluster's default retention, because that of their source is unknown",
+                Lists.transform(limited, Topic::qualifiedName));
+    }
+
+    /** Adds the differences from the restore point to the warnings, and returns the number of new users. */
+    private static int planAccess(RestorePoint point, ClusterImage own, List<String> warnings) {
+        RestorePoint.Newest newest = point.newest();
+        RestoredAccess access = RestoredAccess.of(point, newest.point(), own);
+        if (newest.damage() != null && !access.stored().equals(AccessImage.EMPTY)) {
+            warnings.add("Repeat the revocations since " + newest.point().time() + ". They are unknown, because "
+                    + newest.damage() + ".");
+        }
+        warn(warnings, "These users are not restored, because they were deleted later", access.deletedUsers());
+        warn(
+                warnings,
+                "These users are restored disabled, without password and tokens, because they were changed later",
+                access.changedUsers());
+        warn(warnings, "These tokens are not restored", access.revokedTokens());
+        warn(warnings, "These rules are not restored, because they were removed later", access.removedRules());
+        warn(warnings, "These later DENY rules are restored too", access.addedRules());
+        return newUsers(access.restored(), own.access());
     }
 
     private RestoreRow.Builder intent(RestoreRequest request, RestorePoint point) {
@@ -244,8 +319,8 @@ public final class Restores {
                 + (all.size() > NAMES_SHOWN ? " and " + (all.size() - NAMES_SHOWN) + " more" : "");
     }
 
-    private static int newUsers(RestorePoint point, AccessImage known) {
-        return (int) point.image().access().users().keySet().stream()
+    private static int newUsers(AccessImage restored, AccessImage known) {
+        return (int) restored.users().keySet().stream()
                 .filter(name -> known.user(name) == null && !known.deleted().containsKey(name))
                 .count();
     }

@@ -38,7 +38,8 @@ final class ShardCopy implements Consumer<SnapshotEntry> {
             Function<UUID, Topic> topics,
             Map<ByteString, UUID> groups,
             IntUnaryOperator repositories,
-            IntFunction<RowWriter> writers, boolean skipsOffsets) {}
+            IntFunction<RowWriter> writers,
+            boolean skipsOffsets) {}
 
     /** @param topic of this cluster */
     private record Open(Topic topic, PartitionId id, RowWriter writer, boolean hasRecords) {}

@@ -5,7 +5,9 @@ import io.millrace.broker.controller.ElectedMetadata.Successor;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.routing.Router;
+import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.objects.store.DirectoryStore;
+import io.millrace.replication.state.Retention;
 import io.millrace.tiered.repository.OverlappedReads;
 import io.millrace.tiered.repository.Repositories;
 import java.nio.file.Path;
@@ -30,6 +32,7 @@ class BackupLeaderTest {
                     Duration.ofMinutes(1),
                     () -> Duration.ofDays(1),
                     () -> Duration.ofDays(1),
+                    new TopicConfigs(1 << 20, Retention.FOREVER),
                     Duration.ofHours(1),
                     Duration.ZERO,
                     new Random(1),

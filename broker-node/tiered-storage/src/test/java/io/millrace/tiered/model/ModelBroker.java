@@ -94,6 +94,7 @@ final class ModelBroker {
                         world.interval,
                         () -> world.retention,
                         () -> world.retention,
+                        world.configs,
                         Duration.ofDays(1),
                         Duration.ofSeconds(1),
                         world.ids,
@@ -107,7 +108,7 @@ final class ModelBroker {
                 new Partitions(images, own -> own == id ? led.get(0) : null, routes), 1, node.router(), node);
         restores = new ControllerRuntime<>(
                 member.leadership(),
-                term -> new RestoreCoordinator(term, commands, repositories, node, wallClock::millis));
+                term -> new RestoreCoordinator(term, commands, repositories, world.configs, node, wallClock::millis));
     }
 
     /** Where there are other shards, this broker sometimes starts a backup just after their snapshots. */

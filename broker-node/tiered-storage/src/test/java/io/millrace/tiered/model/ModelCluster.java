@@ -295,7 +295,7 @@ final class ModelCluster {
     }
 
     void cancelRestore() {
-        new Restores(metadata.admin(), repositories, world.ids).cancel();
+        new Restores(metadata.admin(), repositories, world.configs, () -> false, world.ids).cancel();
     }
 
     /** Deletes all topics, and then the cluster's locks, as an operator does who no longer needs a restored cluster. */

@@ -5,6 +5,7 @@ import static io.millrace.testing.Simulation.SECONDS;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.millrace.broker.config.Settings.Offload;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.replication.state.Retention;
@@ -55,7 +56,9 @@ final class ModelWorld implements AutoCloseable {
         retention = Duration.ofMillis(simulation.between(500, 8_000));
         // A short retention makes the blocks small, so that they are merged.
         configs = new TopicConfigs(
-                1 << 20, simulation.chance(50) ? Retention.FOREVER : new Retention(1, Retention.UNLIMITED, 0, 0));
+                1 << 20,
+                simulation.chance(50) ? Retention.FOREVER : new Retention(1, Retention.UNLIMITED, 0, 0),
+                Offload.ON);
         original = ModelCluster.form(this, "original", brokers, shards, formats);
         unrelated = ModelCluster.form(this, "unrelated", 1, 1, Formats.NEWEST);
         simulation.run(SECONDS);

@@ -5,8 +5,10 @@ import io.millrace.broker.controller.ElectedMetadata.Successor;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.replica.RestoreEntries;
+import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.internal.v1.RestoreRow;
 import io.millrace.objects.store.DirectoryStore;
+import io.millrace.replication.state.Retention;
 import io.millrace.tiered.repository.Repositories;
 import java.nio.file.Path;
 import java.util.List;
@@ -37,7 +39,8 @@ class RestoreTermTest {
 
             metadata.assertWritesOnlyInItsTerm(
                     successor,
-                    term -> new RestoreCoordinator(term, null, repositories, () -> 0, () -> 0),
+                    term -> new RestoreCoordinator(
+                            term, null, repositories, new TopicConfigs(1 << 20, Retention.FOREVER), () -> 0, () -> 0),
                     RestoreCoordinator::tick,
                     image -> image.backups().restore().getState() == RestoreRow.State.FAILED);
         }

@@ -172,9 +172,14 @@ public record QueueReads(Source source, LeaseTimes leaseTimes) {
 
     /** Returns how many offsets in [from, to) are neither {@link #countSettled settled} nor in a gap; 0 if there are none. */
     public long countUnsettled(PartitionId partition, UUID queue, long from, long to) {
-        Long count = from >= to ? null : source.read(partition, (rows, handle) -> to - from
-                - QueueRows.countSettled(rows, handle, queue, from, to)
-                - QueueRows.countUnsettledInGaps(rows, handle, queue, from, to));
+        Long count = from >= to
+                ? null
+                : source.read(
+                        partition,
+                        (rows, handle) -> to
+                                - from
+                                - QueueRows.countSettled(rows, handle, queue, from, to)
+                                - QueueRows.countUnsettledInGaps(rows, handle, queue, from, to));
         return count == null ? 0 : count;
     }
 

@@ -363,7 +363,8 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
                 .forEach(one -> response.addPartitions(RewoundPartition.newBuilder()
                         .setPartition(one.partition())
                         .setFrom(one.again().from())
-                        .setTo(one.again().to()).setSkipped(one.skipped())));
+                        .setTo(one.again().to())
+                        .setSkipped(one.skipped())));
         return response.build();
     }
 

@@ -1,6 +1,7 @@
 package io.millrace.broker.metadata.image;
 
 import com.google.common.base.Ascii;
+import io.millrace.broker.config.Settings.Offload;
 import io.millrace.broker.config.Spelling;
 import io.millrace.error.ErrorCode;
 import io.millrace.protocol.Faults;
@@ -54,6 +55,10 @@ public record TopicConfig(
                     TopicRetention.limit(TopicSetting.LOCAL_RETENTION_MILLIS, set, Retention.UNLIMITED),
                     TopicRetention.limit(TopicSetting.LOCAL_RETENTION_BYTES, set, Retention.UNLIMITED));
         }
+
+        public boolean hasLocalRetention() {
+            return localMillis != Retention.UNLIMITED || localBytes != Retention.UNLIMITED;
+        }
     }
 
     /** The clock that sets a record's timestamp. */
@@ -87,20 +92,20 @@ public record TopicConfig(
      * The values must have been checked.
      *
      * @param retention where none was set
-     * @param offloads likewise
+     * @param offload likewise
      */
-    public static TopicConfig effective(
-            Map<String, String> set, int limitBytes, Retention retention, boolean offloads) {
+    public static TopicConfig effective(Map<String, String> set, int limitBytes, Retention retention, Offload offload) {
+        Tiering tiering = Tiering.effective(set);
         return new TopicConfig(
                 (int) Math.min(limitBytes, TopicSetting.MAX_BATCH_BYTES.number(set)),
                 timestamps(set),
                 TopicSetting.ID_WINDOW.number(set),
                 CleanupConfig.effective(set),
                 TopicRetention.effective(set, retention),
-                Tiering.effective(set),
+                tiering,
                 set.containsKey(TopicSetting.OFFLOAD.key())
                         ? TopicSetting.OFFLOAD.text(set).equals("on")
-                        : offloads,
+                        : offload == Offload.ON || (offload == Offload.AUTO && tiering.hasLocalRetention()),
                 checksSchemaIds(set),
                 TopicSetting.SCHEMAS_OWNER.text(set));
     }

@@ -56,7 +56,8 @@ public final class TopicRetention {
                 : text.equals(TopicSetting.UNLIMITED) ? Retention.UNLIMITED : Long.parseLong(text);
     }
 
-    static String text(long limit) {
+    /** Returns a limit as the value of a setting. */
+    public static String text(long limit) {
         return limit == Retention.UNLIMITED ? TopicSetting.UNLIMITED : Long.toString(limit);
     }
 }

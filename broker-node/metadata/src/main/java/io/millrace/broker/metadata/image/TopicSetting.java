@@ -84,7 +84,7 @@ public enum TopicSetting {
             new Choice(List.of("on", "off"), UnaryOperator.identity()),
             null,
             "Whether backed-up records may leave the local disks. With `off` they never do, and offloaded or restored"
-                    + " records are recalled to the disks. The default is the broker setting `defaults.offload`."),
+                    + " records are recalled to the disks. By default it is `on` only with a local retention; see the broker setting `defaults.offload`."),
     UNCONSUMED_BYTES(
             "retain.unconsumed.bytes",
             null,

@@ -1,9 +1,9 @@
 package io.millrace.broker.metadata.topic;
 
-import io.millrace.broker.metadata.image.Formats;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
@@ -77,7 +77,8 @@ public record PartitionSteps(
             commands.executeAll(
                     route,
                     creation(
- image, shard,
+                            image,
+                            shard,
                             kept.stream()
                                     .filter(topic -> !topic.isRestoring() && !hasMoved(image, topic))
                                     .toList()),
@@ -149,7 +150,8 @@ public record PartitionSteps(
         return Lists.partition(numbers, PARTITIONS_PER_COMMAND).stream()
                 .map(some -> new TreeMap<>(Maps.toMap(
                         some, number -> topic.partitions().get(number).epochBase())))
-                .map(bases -> new SetWriteMode(topic.id(), bases, writeMode(mode), mode.version(), mode.isFailover(), skipsOffsets))
+                .map(bases -> new SetWriteMode(
+                        topic.id(), bases, writeMode(mode), mode.version(), mode.isFailover(), skipsOffsets))
                 .toList();
     }
 

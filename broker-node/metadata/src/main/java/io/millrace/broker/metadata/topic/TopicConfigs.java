@@ -1,5 +1,6 @@
 package io.millrace.broker.metadata.topic;
 
+import io.millrace.broker.config.Settings.Offload;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicConfig;
 import io.millrace.broker.settings.ClusterSettings;
@@ -21,7 +22,7 @@ public final class TopicConfigs {
     private final int maxBatchBytes;
     private final Supplier<Retention> retention;
     private final Supplier<Retention> deleting;
-    private final boolean offloads;
+    private final Offload offload;
     private volatile Cache cache;
 
     /** The effective settings that follow from one default retention. */
@@ -34,33 +35,33 @@ public final class TopicConfigs {
     /**
      * @param maxBatchBytes upper limit for all topics
      * @param cluster has the retention of topics without a setting for it
-     * @param offloads applies to topics without a setting for it
+     * @param offload applies to topics without a setting for it
      */
-    public TopicConfigs(int maxBatchBytes, ClusterSettings cluster, boolean offloads) {
+    public TopicConfigs(int maxBatchBytes, ClusterSettings cluster, Offload offload) {
         this(
                 maxBatchBytes,
                 () -> cluster.retention().topics(),
                 () -> cluster.forDeletion().topics(),
-                offloads);
+                offload);
     }
 
     /** Creates the settings with a default retention that never changes. */
-    public TopicConfigs(int maxBatchBytes, Retention retention, boolean offloads) {
-        this(maxBatchBytes, () -> retention, () -> retention, offloads);
+    public TopicConfigs(int maxBatchBytes, Retention retention, Offload offload) {
+        this(maxBatchBytes, () -> retention, () -> retention, offload);
     }
 
     private TopicConfigs(
-            int maxBatchBytes, Supplier<Retention> retention, Supplier<Retention> deleting, boolean offloads) {
+            int maxBatchBytes, Supplier<Retention> retention, Supplier<Retention> deleting, Offload offload) {
         this.deleting = deleting;
         this.cache = new Cache(retention.get());
         this.maxBatchBytes = maxBatchBytes;
         this.retention = retention;
-        this.offloads = offloads;
+        this.offload = offload;
     }
 
     /** Creates the settings of a broker on which {@code defaults.offload} has its default. */
     public TopicConfigs(int maxBatchBytes, Retention retention) {
-        this(maxBatchBytes, retention, true);
+        this(maxBatchBytes, retention, Offload.AUTO);
     }
 
     public TopicConfig of(Topic topic) {
@@ -86,7 +87,7 @@ public final class TopicConfigs {
         if (known.size() >= MAX_KNOWN) {
             known.clear();
         }
-        TopicConfig effective = TopicConfig.effective(topic.config(), maxBatchBytes, cached.retention(), offloads);
+        TopicConfig effective = TopicConfig.effective(topic.config(), maxBatchBytes, cached.retention(), offload);
         known.put(topic.config(), effective);
         return effective;
     }
@@ -98,7 +99,7 @@ public final class TopicConfigs {
 
     /** Returns the settings of a topic for which nothing is set. */
     public TopicConfig defaults() {
-        return TopicConfig.effective(Map.of(), maxBatchBytes, retention.get(), offloads);
+        return TopicConfig.effective(Map.of(), maxBatchBytes, retention.get(), offload);
     }
 
     /**
@@ -115,7 +116,7 @@ public final class TopicConfigs {
         Cache cached = cache();
         TopicConfig config = defaults.equals(cached.retention())
                 ? of(topic, cached)
-                : TopicConfig.effective(topic.config(), maxBatchBytes, defaults, offloads);
+                : TopicConfig.effective(topic.config(), maxBatchBytes, defaults, offload);
         return config.retention();
     }
 }

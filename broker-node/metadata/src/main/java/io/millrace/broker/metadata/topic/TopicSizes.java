@@ -1,6 +1,5 @@
 package io.millrace.broker.metadata.topic;
 
-import io.millrace.replication.state.row.OffsetGaps;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
@@ -8,6 +7,7 @@ import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.replication.TopicStatus;
 import io.millrace.replication.shard.Shard;
+import io.millrace.replication.state.row.OffsetGaps;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

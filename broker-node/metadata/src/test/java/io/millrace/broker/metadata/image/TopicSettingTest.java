@@ -3,6 +3,7 @@ package io.millrace.broker.metadata.image;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.millrace.broker.config.Settings.Offload;
 import io.millrace.error.FaultException;
 import io.millrace.replication.state.Retention;
 import java.io.IOException;
@@ -55,7 +56,8 @@ class TopicSettingTest {
     @Test
     void otherSpellingsOfAChoiceHaveTheSameEffect() {
         Map<String, String> typed = Map.of("cleanup.policy", "delete, compact", "timestamp.type", "logappendtime");
-        assertThat(TopicConfig.effective(TopicConfig.parse("topic:t", typed, 1 << 20), 1 << 20, Retention.FOREVER, true)
+        assertThat(TopicConfig.effective(
+                                TopicConfig.parse("topic:t", typed, 1 << 20), 1 << 20, Retention.FOREVER, Offload.AUTO)
                         .asMap())
                 .containsEntry("cleanup.policy", "compact,delete")
                 .containsEntry("timestamp.type", "LogAppendTime");

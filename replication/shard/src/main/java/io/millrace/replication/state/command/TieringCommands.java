@@ -29,7 +29,11 @@ final class TieringCommands {
                             (c, out) -> out.mergeFrom(c.content()),
                             in -> new RestoreRows(in.build()),
                             (c, context) -> ShardRestore.apply(
-                                    c, context.rows(), context.term(), context.timeMicros(), context.changedPartitions()))
+                                    c,
+                                    context.rows(),
+                                    context.term(),
+                                    context.timeMicros(),
+                                    context.changedPartitions()))
                     .forwarded(wire -> wire.getRowsRestoredBuilder(), (r, out) -> {}, in -> new RowsRestored()),
             // The state machine opens the view once the entry is applied.
             CommandType.of(

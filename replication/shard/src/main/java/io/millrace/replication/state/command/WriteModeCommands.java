@@ -3,7 +3,6 @@ package io.millrace.replication.state.command;
 import static io.millrace.replication.state.command.WireValues.bytes;
 import static io.millrace.replication.state.command.WireValues.uuid;
 
-import io.millrace.replication.state.gap.OffsetGap;
 import io.millrace.error.ErrorCode;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.CommandResult.Refused;
@@ -11,6 +10,7 @@ import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Position;
 import io.millrace.replication.state.ShardCommand.StoredPosition;
+import io.millrace.replication.state.gap.OffsetGap;
 import io.millrace.replication.state.mirror.MirrorCommand.SetWriteMode;
 import io.millrace.replication.state.mirror.MirrorCommand.WriteModeSet;
 import io.millrace.replication.state.mirror.MirrorProgress;
@@ -124,7 +124,8 @@ final class WriteModeCommands {
         out.setTopicId(bytes(command.topic()))
                 .setModeValue(command.mode().number())
                 .setVersion(command.version())
-                .setFailover(command.isFailover()).setSkipsOffsets(command.skipsOffsets());
+                .setFailover(command.isFailover())
+                .setSkipsOffsets(command.skipsOffsets());
         command.epochBases()
                 .forEach((number, base) ->
                         out.addPartitionsBuilder().setNumber(number).setEpochBase(base));
@@ -136,6 +137,11 @@ final class WriteModeCommands {
                 .forEach(one -> bases.put(
                         WireValues.partition(in.getTopicId(), one.getNumber()).number(), one.getEpochBase()));
         return new SetWriteMode(
-                uuid(in.getTopicId()), bases, WireValues.mode(in.getModeValue()), in.getVersion(), in.getFailover(), in.getSkipsOffsets());
+                uuid(in.getTopicId()),
+                bases,
+                WireValues.mode(in.getModeValue()),
+                in.getVersion(),
+                in.getFailover(),
+                in.getSkipsOffsets());
     }
 }

@@ -30,14 +30,20 @@ public sealed interface MirrorCommand<R extends CommandResult> extends ShardComm
      * @param skipsOffsets a mirror that becomes writable gets a gap after its promotion offset
      */
     record SetWriteMode(
-            UUID topic, SortedMap<Integer, Integer> epochBases, WriteMode mode, long version, boolean isFailover, boolean skipsOffsets)
+            UUID topic,
+            SortedMap<Integer, Integer> epochBases,
+            WriteMode mode,
+            long version,
+            boolean isFailover,
+            boolean skipsOffsets)
             implements MirrorCommand<WriteModeSet> {
         public SetWriteMode {
             epochBases = Collections.unmodifiableSortedMap(new TreeMap<>(epochBases));
         }
 
         /** Creates a change that skips no offsets. */
-        public SetWriteMode(UUID topic, SortedMap<Integer, Integer> epochBases, WriteMode mode, long version, boolean isFailover) {
+        public SetWriteMode(
+                UUID topic, SortedMap<Integer, Integer> epochBases, WriteMode mode, long version, boolean isFailover) {
             this(topic, epochBases, mode, version, isFailover, false);
         }
 

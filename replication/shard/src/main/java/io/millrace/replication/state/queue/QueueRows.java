@@ -1,8 +1,5 @@
 package io.millrace.replication.state.queue;
 
-import io.millrace.replication.state.row.PartitionRow;
-import io.millrace.replication.state.Partition;
-import io.millrace.replication.state.row.OffsetGaps;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.millrace.internal.v1.OffsetRange;
 import io.millrace.internal.v1.ParkedKeyRow;
@@ -10,8 +7,11 @@ import io.millrace.internal.v1.QueueMarkRow;
 import io.millrace.internal.v1.QueueRecordRow;
 import io.millrace.internal.v1.QueueRecordState;
 import io.millrace.internal.v1.SettlementKind;
+import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.queue.QueueChange.Range;
 import io.millrace.replication.state.queue.QueueRecord.State;
+import io.millrace.replication.state.row.OffsetGaps;
+import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.storage.Family;
 import io.millrace.storage.Rows;
 import java.util.ArrayList;

@@ -1,6 +1,5 @@
 package io.millrace.replication.state.snapshot;
 
-import io.millrace.replication.state.gap.OffsetGap;
 import io.millrace.backup.v1.SnapshotEntry;
 import io.millrace.internal.v1.RestoreRowsCommand.Part;
 import io.millrace.replication.state.Cleaning;
@@ -11,6 +10,7 @@ import io.millrace.replication.state.Position;
 import io.millrace.replication.state.RollingChecksum;
 import io.millrace.replication.state.ShardCommand.RestoreRows;
 import io.millrace.replication.state.TransactionTag;
+import io.millrace.replication.state.gap.OffsetGap;
 import io.millrace.replication.state.mirror.MirrorProgress;
 import io.millrace.replication.state.mirror.MirrorRow;
 import io.millrace.replication.state.mode.WriteMode;

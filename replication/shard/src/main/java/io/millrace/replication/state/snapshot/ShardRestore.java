@@ -16,7 +16,8 @@ public final class ShardRestore {
     private ShardRestore() {}
 
     /** @param changedPartitions receives the handle of each partition that has changed */
-    public static CommandResult apply(RestoreRows command, Rows rows, long term, long timeMicros, IntConsumer changedPartitions) {
+    public static CommandResult apply(
+            RestoreRows command, Rows rows, long term, long timeMicros, IntConsumer changedPartitions) {
         RestoreRowsCommand content = command.content();
         if (!content.getPartsList().stream().allMatch(ShardRestore::isValid)
                 || !content.getGroupsList().stream().allMatch(EntryValidation::isValid)) {
