@@ -268,9 +268,10 @@ data-directory: /var/lib/millrace
 # deleted. 0 means no size limit. Use the same value on all brokers.
 #defaults.retention-bytes: 0
 
-# Default for the topic setting offload. With off, records are backed up but stay on the local disks, and
-# offloaded or restored records are recalled. Use the same value on all brokers.
-#defaults.offload: on
+# Default for the topic setting offload. With auto, it is on only for topics with a local retention. With on,
+# the records of any topic leave a disk that is nearly full. With off, none do. Use the same value on all
+# brokers.
+#defaults.offload: auto
 
 # Port for Kafka clients. 0 picks a free port, and -1 disables the listener. With auto, an unsecured
 # standalone broker listens on port 9092 of the loopback address, and other brokers do not listen. auto also
