@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -96,6 +97,7 @@ final class GroupAllotment implements PartitionSource {
     private final Time time;
     private final LongSupplier nanos;
     private final Map<TopicPartition, Share> shares = new TreeMap<>();
+    private final Map<TopicPartition, OffsetOutOfRangeException> stopped = new ConcurrentHashMap<>();
     private boolean isCommitting;
     private long nextCommitNanos;
     private long nextClaimNanos;
@@ -229,6 +231,9 @@ final class GroupAllotment implements PartitionSource {
             handling.ownedUntil(partition, share.ownedUntilNanos);
             long position = progress.position();
             consumer.seek(partition, position);
+            if (stopped.remove(partition) != null) {
+                consumer.suspend(partition, false);
+            }
             handling.assigned(
                     partition,
                     new ClaimedPosition(
@@ -270,6 +275,7 @@ final class GroupAllotment implements PartitionSource {
     /** Drops a partition. Running handlers may finish, but their results are ignored. */
     private void drop(TopicPartition partition) {
         Share gone = shares.remove(partition);
+        stopped.remove(partition);
         if (gone != null && gone.state != State.CLAIMING) {
             handling.drop(partition);
             consumer.drop(partition);
@@ -506,6 +512,32 @@ final class GroupAllotment implements PartitionSource {
             }
         }
         return isSettled;
+    }
+
+    @Override
+    public boolean stopOutOfRange() {
+        int before = stopped.size();
+        shares.forEach((partition, share) -> {
+            if (share.state != State.CLAIMING
+                    && consumer.failure(partition) instanceof OffsetOutOfRangeException why
+                    && stopped.putIfAbsent(partition, why) == null) {
+                consumer.suspend(partition, true);
+                LOG.error(
+                        "Stopped partition {}: {}. To continue, run: millrace group reset {} --topic {} --partitions {}"
+                                + " --to start",
+                        partition,
+                        why.getMessage(),
+                        group,
+                        partition.topic(),
+                        partition.partition());
+            }
+        });
+        return stopped.size() > before;
+    }
+
+    @Override
+    public Map<TopicPartition, OffsetOutOfRangeException> stopped() {
+        return Map.copyOf(stopped);
     }
 
     @Override

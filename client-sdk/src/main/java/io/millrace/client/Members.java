@@ -3,6 +3,8 @@ package io.millrace.client;
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.cluster.CoordinatorSearch;
 import io.millrace.common.Threads;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
 import io.millrace.member.GroupMember;
 import io.millrace.member.InProgress;
 import io.millrace.member.MemberSettings;
@@ -11,14 +13,23 @@ import io.millrace.time.Time;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /** Creates the group memberships of this client's consumers. Thread safe. */
-record Members(ClusterView cluster, Positions positions, String clientId, Time time, RandomGenerator random) {
+record Members(
+        ClusterView cluster,
+        Positions positions,
+        String clientId,
+        long timeoutNanos,
+        Time time,
+        RandomGenerator random) {
     /**
      * The properties that a member sends to its group.
      *
@@ -39,7 +50,8 @@ record Members(ClusterView cluster, Positions positions, String clientId, Time t
             boolean leavesOnClose) {}
 
     /**
-     * Joins a group, in the background.
+     * Joins a group, in the background. A member that starts at the end waits until the coordinator has accepted it,
+     * because only then is that end fixed.
      *
      * @param inHand the records that handlers are processing
      * @param orders runs a task on the consumer's thread soon
@@ -77,6 +89,9 @@ record Members(ClusterView cluster, Positions positions, String clientId, Time t
                 random);
         var unused = member.stopped().thenRun(thread::shutdown);
         member.start();
+        if (Wire.startPoint(profile.start()).hasEnd()) {
+            awaitAnswer(member, profile.group());
+        }
         return new GroupAllotment(
                 profile.group(),
                 consumer,
@@ -89,5 +104,22 @@ record Members(ClusterView cluster, Positions positions, String clientId, Time t
                 commitInterval.toNanos(),
                 time,
                 System::nanoTime);
+    }
+
+    private void awaitAnswer(GroupMember member, String group) {
+        try {
+            member.answered().get(timeoutNanos, TimeUnit.NANOSECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw leave(member, Fault.of(ErrorCode.CANCELLED, "group/" + group, "the join was interrupted"), e);
+        } catch (ExecutionException | TimeoutException e) {
+            String why = "timed out joining the group: its coordinator or the leader of a partition is not responding";
+            throw leave(member, Fault.of(ErrorCode.DEADLINE_EXCEEDED, "group/" + group, why), e);
+        }
+    }
+
+    private static MillraceException leave(GroupMember member, Fault why, Exception cause) {
+        var unused = member.leave();
+        return Failures.of(why, cause);
     }
 }

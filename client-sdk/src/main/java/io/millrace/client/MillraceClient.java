@@ -91,7 +91,8 @@ public final class MillraceClient implements AutoCloseable {
         this.access = new Access(cluster, config.requestTimeout().toNanos());
         this.namespaces = new Namespaces(cluster, config.requestTimeout().toNanos());
         this.calls = new UnaryCalls(cluster, config.requestTimeout().toNanos());
-        this.members = new Members(cluster, positions, config.clientId(), time, random);
+        this.members = new Members(
+                cluster, positions, config.clientId(), config.requestTimeout().toNanos(), time, random);
         this.atomicWrites = new AtomicWrites(
                 cluster,
                 this.interceptors,

@@ -1,5 +1,7 @@
 package io.millrace.client;
 
+import java.util.Map;
+
 /**
  * The partitions that a subscription must read, and their committed positions. Owned by the reader's thread, which
  * alone calls it.
@@ -20,6 +22,19 @@ interface PartitionSource {
      * be dropped for it.
      */
     boolean isSettled(MillraceException failure);
+
+    /**
+     * Called when reading has failed: stops the partitions whose offsets are out of range, until their group is reset.
+     * Returns false if there is no such partition, or no group.
+     */
+    default boolean stopOutOfRange() {
+        return false;
+    }
+
+    /** Returns the partitions that are stopped, and why. Any thread may call it. */
+    default Map<TopicPartition, OffsetOutOfRangeException> stopped() {
+        return Map.of();
+    }
 
     /** Called when all handlers have ended: commits the remaining positions and releases the partitions. May wait. */
     void finish();

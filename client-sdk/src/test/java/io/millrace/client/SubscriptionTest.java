@@ -330,7 +330,7 @@ class SubscriptionTest {
     }
 
     @Test
-    void refusesToSkipWhatRetentionHasTaken() {
+    void refusesToSkipWhatRetentionHasTaken() throws InterruptedException {
         produce(1, 100);
         client.positions()
                 .claim(
@@ -340,10 +340,11 @@ class SubscriptionTest {
         for (int i = 0; i < 3; i++) {
             broker.with("t", i, each -> each.trimTo(each.logEnd()));
         }
-        assertThatThrownBy(() -> subscribe().handle(record -> {}).await())
-                .isInstanceOfSatisfying(
-                        OffsetOutOfRangeException.class,
-                        e -> assertThat(e.lostTo()).isGreaterThan(e.lostFrom()));
+        try (Subscription subscription = subscribe().handle(record -> {})) {
+            await().until(() -> !subscription.stoppedPartitions().isEmpty());
+            assertThat(subscription.stoppedPartitions().values()).allMatch(e -> e.lostTo() > e.lostFrom());
+            assertThat(subscription.await(Duration.ZERO)).isFalse();
+        }
         ConsumerConfig goesOn = ConsumerConfig.builder()
                 .outOfRange(ConsumerConfig.OutOfRange.START)
                 .build();

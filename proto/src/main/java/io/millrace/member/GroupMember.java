@@ -57,6 +57,7 @@ public final class GroupMember {
     private final ScheduledExecutorService timers;
     private final CompletableFuture<Boolean> left = new CompletableFuture<>();
     private final CompletableFuture<?> stopped;
+    private final CompletableFuture<Boolean> answered = new CompletableFuture<>();
 
     // Owned by the member's thread.
     private final Duties duties = new Duties();
@@ -129,6 +130,11 @@ public final class GroupMember {
             connect();
             ping();
         });
+    }
+
+    /** Completes when a coordinator has accepted the member for the first time, or has refused it for good. */
+    public CompletableFuture<?> answered() {
+        return answered;
     }
 
     /** Returns the current state of the member. Any thread may call it. */
@@ -356,6 +362,7 @@ public final class GroupMember {
         duties.welcome(duties(welcome.getOwnedList()));
         publish(); // The confirmation must not apply to partitions that were lost.
         confirm();
+        answered.complete(true);
     }
 
     private void confirm() {
@@ -414,6 +421,7 @@ public final class GroupMember {
         }
         duties.clear();
         publish();
+        answered.complete(false);
     }
 
     private void publish() {

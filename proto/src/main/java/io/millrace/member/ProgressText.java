@@ -13,19 +13,20 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link Progress} in the metadata of a commit: a prefix, and varints in Base64. A client that does not know the prefix
- * handles all records from the position on.
+ * handles all records from the position on. So does one that finds another position in the prefix, because a tool has moved
+ * the offset and kept the metadata. Up to release 0.5, the prefixes were {@code done:} and {@code keys:}.
  *
  * <ul>
- * <li>{@code done:} has the lengths of runs from the position on, alternately of unfinished and finished offsets.
- * <li>{@code keys:} has the distance from the position to the end, and then entries in offset order. An entry is twice its
+ * <li>{@code done@POSITION:} has the lengths of runs from the position on, alternately of unfinished and finished offsets.
+ * <li>{@code keys@POSITION:} has the distance from the position to the end, and then entries in offset order. An entry is twice its
  * distance from the previous one, plus 1 if the hash of a key follows in four bytes.
  * </ul>
  *
  * @param end the end of the progress that the text describes
  */
 record ProgressText(String text, long end) {
-    private static final String RUNS = "done:";
-    private static final String ENTRIES = "keys:";
+    private static final String RUNS = "done";
+    private static final String ENTRIES = "keys";
     private static final int MAX_VARINT_BYTES = 9;
 
     /** Maximum number of unfinished offsets. A text with more of them is damaged, or another application wrote it. */
@@ -34,7 +35,7 @@ record ProgressText(String text, long end) {
     private record Entry(long offset, @Nullable Integer hash) {}
 
     static ProgressText of(Progress progress, int maxChars) {
-        int maxBytes = (maxChars - RUNS.length()) / 4 * 3;
+        int maxBytes = Math.max(0, maxChars - prefix(RUNS, progress.position()).length()) / 4 * 3;
         return progress.keys().isEmpty() ? runs(progress, maxBytes) : entries(progress, maxBytes);
     }
 
@@ -64,7 +65,7 @@ record ProgressText(String text, long end) {
             runs.writeBytes(pair.toByteArray());
             from = next;
         }
-        return encoded(RUNS, runs, from);
+        return encoded(prefix(RUNS, progress.position()), runs, from);
     }
 
     private static ProgressText entries(Progress progress, int maxBytes) {
@@ -95,7 +96,11 @@ record ProgressText(String text, long end) {
             write(all, end - progress.position());
             all.writeBytes(body.toByteArray());
         }
-        return encoded(ENTRIES, all, end);
+        return encoded(prefix(ENTRIES, progress.position()), all, end);
+    }
+
+    private static String prefix(String kind, long position) {
+        return kind + "@" + position + ":";
     }
 
     private static ProgressText encoded(String prefix, ByteArrayOutputStream bytes, long end) {
@@ -108,11 +113,12 @@ record ProgressText(String text, long end) {
 
     /** Throws {@link IllegalArgumentException} or {@link ArithmeticException} if the text is damaged. */
     static Progress parse(long position, String text) {
-        if (!text.startsWith(RUNS) && !text.startsWith(ENTRIES)) {
+        String kind = text.startsWith(RUNS) ? RUNS : ENTRIES;
+        if (!text.startsWith(prefix(kind, position)) && !text.startsWith(kind + ":")) {
             return Progress.at(position);
         }
-        ByteBuffer bytes = ByteBuffer.wrap(Base64.getDecoder().decode(text.substring(RUNS.length())));
-        return text.startsWith(RUNS) ? parseRuns(position, bytes) : parseEntries(position, bytes);
+        ByteBuffer bytes = ByteBuffer.wrap(Base64.getDecoder().decode(text.substring(text.indexOf(':') + 1)));
+        return kind.equals(RUNS) ? parseRuns(position, bytes) : parseEntries(position, bytes);
     }
 
     private static Progress parseRuns(long position, ByteBuffer bytes) {

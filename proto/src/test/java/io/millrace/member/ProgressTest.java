@@ -65,6 +65,21 @@ class ProgressTest {
     }
 
     @Test
+    void ignoresATextWhoseOffsetWasMoved() {
+        for (Map<Integer, Long> keys : List.<Map<Integer, Long>>of(Map.of(), Map.of(1, 9L))) {
+            String text = Progress.of(12, List.of(7L), keys).text(4096);
+
+            assertThat(Progress.parse(3, text)).isEqualTo(Progress.at(3));
+            assertThat(Progress.parse(70, text)).isEqualTo(Progress.at(70));
+        }
+    }
+
+    @Test
+    void readsATextWithoutItsOffset() {
+        assertThat(Progress.parse(7, "done:AQQ")).isEqualTo(Progress.of(12, List.of(7L), Map.of()));
+    }
+
+    @Test
     void needsNoTextWhereNothingIsFinishedAhead() {
         assertThat(Progress.at(7).text(4096)).isEmpty();
         assertThat(Progress.parse(7, "")).isEqualTo(Progress.at(7));

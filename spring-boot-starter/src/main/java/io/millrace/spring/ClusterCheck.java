@@ -26,7 +26,7 @@ final class ClusterCheck implements AutoCloseable {
 
     /**
      * @param config returns the configuration of the application's client
-     * @param failures returns why handlers have ended, by handler name
+     * @param failures returns why handlers or their partitions have stopped, by name
      */
     ClusterCheck(Supplier<ClientConfig> config, Supplier<Map<String, String>> failures) {
         this.config = config;

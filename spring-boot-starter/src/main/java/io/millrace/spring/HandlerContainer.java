@@ -1,6 +1,8 @@
 package io.millrace.spring;
 
 import io.millrace.client.MillraceClient;
+import io.millrace.client.OffsetOutOfRangeException;
+import io.millrace.client.TopicPartition;
 import io.millrace.common.Threads;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -53,6 +55,11 @@ final class HandlerContainer implements SmartLifecycle, ExitCodeGenerator {
          * @throws RuntimeException if the handler has ended because of a failure
          */
         boolean await(Duration timeout) throws InterruptedException;
+
+        /** Returns why partitions deliver nothing although the handler runs. */
+        default Map<TopicPartition, OffsetOutOfRangeException> stoppedPartitions() {
+            return Map.of();
+        }
 
         @Override
         void close();
@@ -167,6 +174,14 @@ final class HandlerContainer implements SmartLifecycle, ExitCodeGenerator {
     @Override
     public synchronized boolean isRunning() {
         return isRunning;
+    }
+
+    /** Returns the {@link #failures}, and why partitions of running handlers are stopped. */
+    synchronized Map<String, String> problems() {
+        Map<String, String> problems = failures();
+        running.forEach((name, each) -> each.stoppedPartitions()
+                .forEach((partition, why) -> problems.put(name + " " + partition, String.valueOf(why.getMessage()))));
+        return problems;
     }
 
     /** Returns why handlers have ended unexpectedly, by handler name. */

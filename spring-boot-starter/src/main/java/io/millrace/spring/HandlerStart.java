@@ -2,11 +2,13 @@ package io.millrace.spring;
 
 import io.millrace.client.Consumer;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.OffsetOutOfRangeException;
 import io.millrace.client.QueueWorker;
 import io.millrace.client.QueueWorkerBuilder;
 import io.millrace.client.StartAt;
 import io.millrace.client.Subscription;
 import io.millrace.client.SubscriptionBuilder;
+import io.millrace.client.TopicPartition;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -117,6 +119,11 @@ final class HandlerStart {
             @Override
             public boolean await(Duration timeout) throws InterruptedException {
                 return subscription.await(timeout);
+            }
+
+            @Override
+            public Map<TopicPartition, OffsetOutOfRangeException> stoppedPartitions() {
+                return subscription.stoppedPartitions();
             }
 
             @Override

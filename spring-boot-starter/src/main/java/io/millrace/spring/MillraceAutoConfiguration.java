@@ -186,6 +186,6 @@ public class MillraceAutoConfiguration {
                     MillraceClient client = clients.getIfUnique();
                     return client == null ? properties.clientConfig("") : client.config();
                 },
-                handlers::failures);
+                handlers::problems);
     }
 }

@@ -21,6 +21,7 @@ final class SharedPartition {
     private long committed;
     private int uncommitted;
     private @Nullable Long revokedNanos;
+    private @Nullable String stopReason;
 
     SharedPartition(Duty duty, Progress progress) {
         this.duty = duty;
@@ -71,6 +72,16 @@ final class SharedPartition {
                 0);
     }
 
+    /** Notes that the offset is outside the log. A reset of the group then assigns the partition again. */
+    void stop(String reason) {
+        stopReason = reason;
+    }
+
+    @Nullable
+    String stopReason() {
+        return stopReason;
+    }
+
     boolean isRevoked() {
         return revokedNanos != null;
     }
@@ -81,6 +92,7 @@ final class SharedPartition {
 
     /** Cancels the revocation. A new reader continues, because the old one has discarded the records of its last fetch. */
     void keep() {
+        stopReason = null;
         revokedNanos = null;
         reader = SubscribedPartition.after(reader.progress(), reader.number(), duty.epoch());
     }

@@ -46,6 +46,7 @@ final class SharedRead implements StreamedRead<SubscribeReply> {
 
     private static final Backoff POLLS = Backoff.of(Duration.ofMillis(2), Duration.ofMillis(250));
     private static final long CLAIM_RETRY_MILLIS = 100;
+    private static final int MAX_NAMED_STOPS = 10;
     private static final long WARNING_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final FetchSubscription subscription;
@@ -75,6 +76,9 @@ final class SharedRead implements StreamedRead<SubscribeReply> {
     private @Nullable Long unclaimedSinceNanos;
 
     private String unclaimedReason = "";
+
+    /** When the next response names the partitions that are stopped; null: there are none. */
+    private @Nullable Long stopsDueNanos;
 
     /** @param subscription has no partitions yet */
     SharedRead(
@@ -278,7 +282,8 @@ final class SharedRead implements StreamedRead<SubscribeReply> {
     public @Nullable SubscribeReply response(LongPredicate mayHold) {
         messages().limitTo(Math.min(room(), Math.max(1, maxUncommitted / RESPONSES_IN_FLIGHT)));
         SubscribeReply records = subscription.response(mayHold);
-        if (records == null && !heartbeat.isDue()) {
+        boolean areStopsDue = stopsDueNanos != null && nanos.getAsLong() - stopsDueNanos >= 0;
+        if (records == null && !heartbeat.isDue() && !areStopsDue) {
             return null;
         }
         heartbeat.sent();
@@ -292,7 +297,20 @@ final class SharedRead implements StreamedRead<SubscribeReply> {
         if (records == null) {
             addWarnings(response, now);
         }
+        if (areStopsDue) {
+            addStops(response, now);
+        }
         return reply.with(response.setRemaining(subscription.remaining()));
+    }
+
+    private void addStops(SubscribeResponse.Builder response, long now) {
+        List<String> reasons = claimed.values().stream()
+                .map(SharedPartition::stopReason)
+                .filter(Objects::nonNull)
+                .limit(MAX_NAMED_STOPS)
+                .toList();
+        response.addAllWarnings(reasons);
+        stopsDueNanos = reasons.isEmpty() ? null : Long.valueOf(now + WARNING_NANOS);
     }
 
     private void addWarnings(SubscribeResponse.Builder response, long now) {
@@ -336,11 +354,21 @@ final class SharedRead implements StreamedRead<SubscribeReply> {
 
     @Override
     public boolean take(SliceFetch fetch, FetchResponse answer) {
-        return subscription.take(
-                fetch,
-                answer,
-                (partition, fault) -> isFenced(
-                        Objects.requireNonNull(claimed.get(partition.number())).duty(), fault));
+        return subscription.take(fetch, answer, (reader, fault) -> {
+            SharedPartition partition = Objects.requireNonNull(claimed.get(reader.number()));
+            return isFenced(partition.duty(), fault) || stopIfOutOfRange(partition, fault);
+        });
+    }
+
+    private boolean stopIfOutOfRange(SharedPartition partition, Fault fault) {
+        if (fault.code() != ErrorCode.OFFSET_OUT_OF_RANGE || FetchSubscription.isOldNews(partition.reader(), fault)) {
+            return false;
+        }
+        subscription.remove(partition.reader());
+        partition.stop(
+                "Partition " + number(partition.duty()) + " is stopped until the group is reset: " + fault.message());
+        stopsDueNanos = nanos.getAsLong();
+        return true;
     }
 
     @Override
