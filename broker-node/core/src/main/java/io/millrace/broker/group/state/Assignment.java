@@ -1,17 +1,20 @@
 package io.millrace.broker.group.state;
 
+import io.millrace.broker.group.state.Loads.Audience;
+import io.millrace.broker.group.state.Loads.Load;
 import io.millrace.replication.state.PartitionId;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 
@@ -22,18 +25,28 @@ import java.util.UUID;
  * assignment that is as balanced moves fewer partitions.
  *
  * <p>It first assigns each partition without an owner to the member with the fewest partitions. Then it moves
- * partitions from the member with the most to the one with the fewest that it can reach, for as long as that improves
+ * partitions from the member with the most to one with fewer that it can reach, for as long as that improves
  * the balance. A member reaches another one through a topic of which it owns a partition and which the other reads. A
- * path may contain several members, each of which passes a partition on.
+ * path may contain several members, each of which passes a partition on. Shorter paths are
+ * used first.
+ *
+ * <p>If all members read the same topics, the time is n log n in the number of partitions and members.
  */
 public final class Assignment {
     private static final Comparator<PartitionId> ORDER =
             Comparator.comparingInt(PartitionId::number).thenComparing(PartitionId::topic);
 
+    /** The number of members or topics that are compared to spread each topic. The balance does not depend on it. */
+    private static final int CANDIDATES = 32;
+
     private final Map<PartitionId, String> racks;
     private final Map<PartitionId, UUID> before;
-    private final List<Share> shares;
-    private final Map<UUID, List<Share>> readers = new HashMap<>();
+    private final Loads loads;
+    private final Map<Load, Share> shares = new HashMap<>();
+    private final Map<PartitionId, UUID> owners = new HashMap<>();
+
+    /** No transfer through these readers can improve the balance any more. */
+    private final Set<Audience> balanced = new HashSet<>();
 
     /** A member, the topics that it reads, and its rack; empty: any rack. */
     public record Member(UUID id, Set<UUID> topics, String rack) {
@@ -42,40 +55,51 @@ public final class Assignment {
         }
     }
 
-    /** The partitions that a member is to own, by topic. */
-    private static final class Share {
-        private final Member member;
-        private final Map<UUID, TreeSet<Integer>> owned = new TreeMap<>();
+    /** Partitions of one kind are equally good to move. */
+    private record Kind(boolean isOwnedAlready, String rack) {}
+
+    /** The partitions of one topic that a member is to own. */
+    private static final class Holding {
+        private static final Comparator<Holding> LARGEST_FIRST =
+                Comparator.<Holding>comparingInt(holding -> -holding.size).thenComparing(holding -> holding.topic);
+
+        private final UUID topic;
+        private final Map<Kind, TreeSet<Integer>> numbers = new HashMap<>();
         private int size;
 
-        private Share(Member member) {
-            this.member = member;
+        private Holding(UUID topic) {
+            this.topic = topic;
         }
+    }
 
-        private void add(PartitionId partition) {
-            owned.computeIfAbsent(partition.topic(), topic -> new TreeSet<>()).add(partition.number());
-            size++;
-        }
+    /** The partitions that a member is to own. */
+    private static final class Share {
+        private final Map<UUID, Holding> topics = new HashMap<>();
+
+        /** The holdings that are not empty, by the readers of their topics. */
+        private final Map<Audience, TreeSet<Holding>> held = new LinkedHashMap<>();
 
         private int of(UUID topic) {
-            TreeSet<Integer> numbers = owned.get(topic);
-            return numbers == null ? 0 : numbers.size();
+            Holding holding = topics.get(topic);
+            return holding == null ? 0 : holding.size;
+        }
+
+        private void resize(Audience audience, Holding holding, int change) {
+            TreeSet<Holding> sorted = held.computeIfAbsent(audience, any -> new TreeSet<>(Holding.LARGEST_FIRST));
+            sorted.remove(holding);
+            holding.size += change;
+            if (holding.size > 0) {
+                sorted.add(holding);
+            } else if (sorted.isEmpty()) {
+                held.remove(audience);
+            }
         }
     }
 
     private Assignment(Collection<Member> members, Map<PartitionId, String> racks, Map<PartitionId, UUID> before) {
         this.racks = racks;
         this.before = before;
-        this.shares = members.stream()
-                .sorted(Comparator.comparing(Member::id))
-                .map(Share::new)
-                .toList();
-        for (Share share : shares) {
-            share.member
-                    .topics()
-                    .forEach(topic -> readers.computeIfAbsent(topic, any -> new ArrayList<>())
-                            .add(share));
-        }
+        this.loads = new Loads(members);
     }
 
     /**
@@ -88,98 +112,122 @@ public final class Assignment {
             Collection<Member> members, Map<PartitionId, String> partitions, Map<PartitionId, UUID> before) {
         Assignment assignment = new Assignment(members, partitions, before);
         assignment.fill(partitions.keySet());
-        assignment.even();
-        return assignment.owners();
+        assignment.loads.balance(assignment::relieve);
+        return assignment.owners;
+    }
+
+    private Share share(Load load) {
+        return shares.computeIfAbsent(load, any -> new Share());
+    }
+
+    private String rack(PartitionId partition) {
+        return racks.getOrDefault(partition, "");
     }
 
     private void fill(Collection<PartitionId> partitions) {
-        Map<UUID, Share> byId = new HashMap<>();
-        shares.forEach(share -> byId.put(share.member.id(), share));
         List<PartitionId> free = new ArrayList<>();
-        for (PartitionId partition : partitions) {
-            UUID owner = before.get(partition);
-            Share share = owner == null ? null : byId.get(owner);
-            if (share != null && share.member.topics().contains(partition.topic())) {
-                share.add(partition);
-            } else {
+        Map<Load, Integer> kept = new HashMap<>();
+        for (PartitionId partition : partitions.stream().sorted(ORDER).toList()) {
+            Load owner = loads.reader(before.get(partition), partition.topic());
+            if (owner == null) {
                 free.add(partition);
+            } else {
+                give(owner, partition);
+                kept.merge(owner, 1, Integer::sum);
             }
         }
-        free.sort(ORDER);
+        kept.forEach(loads::add);
         for (PartitionId partition : free) {
-            readers.getOrDefault(partition.topic(), List.of()).stream()
-                    .min(Comparator.<Share>comparingInt(share -> share.size)
-                            .thenComparing(share -> !isNear(partition, share))
-                            .thenComparingInt(share -> share.of(partition.topic())))
-                    .ifPresent(share -> share.add(partition));
+            Audience audience = loads.audience(partition.topic());
+            if (audience != null) {
+                Load owner = firstOwner(partition, audience);
+                give(owner, partition);
+                loads.add(owner, 1);
+            }
         }
     }
 
-    private boolean isNear(PartitionId partition, Share share) {
-        String rack = racks.getOrDefault(partition, "");
-        return !rack.isEmpty() && rack.equals(share.member.rack());
+    /** Among the readers with the fewest partitions, prefers one near the leader, and then one with few of the topic. */
+    private Load firstOwner(PartitionId partition, Audience audience) {
+        double least = audience.readers().first().weight();
+        NavigableSet<Load> near = audience.readersIn(rack(partition));
+        return (!near.isEmpty() && near.first().weight() == least ? near : audience.readers())
+                .stream()
+                        .takeWhile(load -> load.weight() == least)
+                        .limit(CANDIDATES)
+                        .min(Comparator.comparingInt(load -> share(load).of(partition.topic())))
+                        .orElseThrow();
     }
 
-    private void even() {
-        List<Share> left = new ArrayList<>(shares);
-        while (!left.isEmpty()) {
-            Share fullest = left.get(0);
-            for (Share share : left) {
-                if (share.size > fullest.size) {
-                    fullest = share;
-                }
-            }
-            if (!relieve(fullest)) {
-                // Remove it for good: no member that it reaches has at least two fewer, and transfers of other members
-                // do not reach those members.
-                left.remove(fullest);
-            }
-        }
+    private void give(Load to, PartitionId partition) {
+        Share share = share(to);
+        Holding holding = share.topics.computeIfAbsent(partition.topic(), Holding::new);
+        Kind kind = new Kind(to.member().id().equals(before.get(partition)), rack(partition));
+        holding.numbers.computeIfAbsent(kind, any -> new TreeSet<>()).add(partition.number());
+        share.resize(Objects.requireNonNull(loads.audience(partition.topic())), holding, 1);
+        owners.put(partition, to.member().id());
     }
 
     /**
-     * Moves one partition to the smallest reachable member, by the shortest path; false: none has at least two fewer.
+     * Moves one partition by the shortest path to a member that has at least two fewer. If there is none, that is final:
+     * the members that are relieved later have no more partitions than this one.
      */
-    private boolean relieve(Share fullest) {
-        Map<Share, Share> ways = new HashMap<>();
-        Set<UUID> seen = new HashSet<>();
-        Deque<Share> queue = new ArrayDeque<>(List.of(fullest));
-        Share emptiest = fullest;
-        while (!queue.isEmpty()) {
-            Share from = queue.remove();
-            for (UUID topic : from.owned.keySet()) {
-                if (!seen.add(topic)) {
-                    continue;
+    private boolean relieve(Load fullest) {
+        Map<Audience, Load> givers = new HashMap<>();
+        Map<Load, Load> ways = new HashMap<>(Map.of(fullest, fullest));
+        List<Load> members = List.of(fullest);
+        while (!members.isEmpty()) {
+            List<Audience> reached = new ArrayList<>();
+            for (Load from : members) {
+                for (Audience audience : share(from).held.keySet()) {
+                    if (!balanced.contains(audience) && givers.putIfAbsent(audience, from) == null) {
+                        reached.add(audience);
+                    }
                 }
-                for (Share to : readers.getOrDefault(topic, List.of())) {
-                    if (to != fullest && ways.putIfAbsent(to, from) == null) {
-                        queue.add(to);
-                        emptiest = to.size < emptiest.size ? to : emptiest;
+            }
+            if (reached.isEmpty()) {
+                break;
+            }
+            Audience best = Collections.min(
+                    reached, Comparator.comparing(audience -> audience.readers().first(), Loads.SMALLEST_FIRST));
+            Load emptiest = best.readers().first();
+            if (emptiest.weight() <= fullest.weight() - 2) {
+                ways.put(emptiest, givers.get(best));
+                pass(fullest, emptiest, ways);
+                return true;
+            }
+            members = new ArrayList<>();
+            for (Audience audience : reached) {
+                for (Load reader : audience.readers()) {
+                    if (ways.putIfAbsent(reader, givers.get(audience)) == null) {
+                        members.add(reader);
                     }
                 }
             }
         }
-        if (emptiest.size > fullest.size - 2) {
-            return false;
-        }
-        Share to = emptiest;
-        while (to != fullest) {
-            Share from = ways.get(to);
-            if (from == null) {
-                throw new IllegalStateException(
-                        "cannot balance the partition assignment: no member to move a partition from");
-            }
-            to.add(take(from, to, mostUneven(from, to)));
+        balanced.addAll(givers.keySet());
+        return false;
+    }
+
+    /** @param ways maps each member on the path to the one before it */
+    private void pass(Load first, Load last, Map<Load, Load> ways) {
+        Load to = last;
+        while (to != first) {
+            Load from = Objects.requireNonNull(ways.get(to));
+            give(to, take(from, to, mostUneven(from, to)));
             to = from;
         }
-        return true;
+        loads.add(first, -1);
+        loads.add(last, 1);
     }
 
     /** Returns the common topic of which one member has the largest surplus, so that each topic is spread too. */
-    private static UUID mostUneven(Share from, Share to) {
-        return from.owned.keySet().stream()
-                .filter(to.member.topics()::contains)
-                .max(Comparator.comparingInt(topic -> from.of(topic) - to.of(topic)))
+    private Holding mostUneven(Load from, Load to) {
+        Share taker = share(to);
+        return share(from).held.values().stream()
+                .filter(holdings -> to.member().topics().contains(holdings.first().topic))
+                .flatMap(holdings -> holdings.stream().limit(CANDIDATES))
+                .max(Comparator.comparingInt(holding -> holding.size - taker.of(holding.topic)))
                 .orElseThrow();
     }
 
@@ -187,33 +235,22 @@ public final class Assignment {
      * Takes a partition that the member does not own yet, if there is one: moving it costs nothing. Among those it
      * prefers a partition whose leader is near the next owner, and not near this one.
      */
-    private PartitionId take(Share from, Share to, UUID topic) {
-        TreeSet<Integer> numbers = from.owned.get(topic);
-        if (numbers == null) {
-            throw new IllegalStateException(
-                    "cannot balance the partition assignment: the member owns no partition of the topic");
+    private PartitionId take(Load from, Load to, Holding holding) {
+        Map.Entry<Kind, TreeSet<Integer>> best = Collections.min(
+                holding.numbers.entrySet(),
+                Map.Entry.<Kind, TreeSet<Integer>>comparingByKey(Comparator.comparing(Kind::isOwnedAlready)
+                                .thenComparing(kind -> !isNear(kind, to))
+                                .thenComparing(kind -> isNear(kind, from)))
+                        .thenComparingInt(each -> -each.getValue().last()));
+        int number = Objects.requireNonNull(best.getValue().pollLast());
+        if (best.getValue().isEmpty()) {
+            holding.numbers.remove(best.getKey());
         }
-        PartitionId taken = numbers.descendingSet().stream()
-                .map(number -> new PartitionId(topic, number))
-                .min(Comparator.<PartitionId, Boolean>comparing(
-                                partition -> from.member.id().equals(before.get(partition)))
-                        .thenComparing(partition -> !isNear(partition, to))
-                        .thenComparing(partition -> isNear(partition, from)))
-                .orElseThrow();
-        numbers.remove(taken.number());
-        if (numbers.isEmpty()) {
-            from.owned.remove(topic);
-        }
-        from.size--;
-        return taken;
+        share(from).resize(Objects.requireNonNull(loads.audience(holding.topic)), holding, -1);
+        return new PartitionId(holding.topic, number);
     }
 
-    private Map<PartitionId, UUID> owners() {
-        Map<PartitionId, UUID> owners = new HashMap<>();
-        for (Share share : shares) {
-            share.owned.forEach((topic, numbers) ->
-                    numbers.forEach(number -> owners.put(new PartitionId(topic, number), share.member.id())));
-        }
-        return owners;
+    private static boolean isNear(Kind kind, Load load) {
+        return !kind.rack().isEmpty() && kind.rack().equals(load.member().rack());
     }
 }

@@ -1,17 +1,21 @@
 package io.millrace.broker.group.state;
 
 import io.millrace.broker.group.state.Assignment.Member;
+import io.millrace.broker.group.state.Loads.Audience;
+import io.millrace.broker.group.state.Loads.Load;
 import io.millrace.replication.state.PartitionId;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.TreeSet;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /**
  * Assigns partitions to members by lag, the number of unread records. The weight of a partition is its lag plus the
@@ -25,36 +29,27 @@ final class LagAssignment {
     /** Minimum difference of two loads for a move, as a part of the mean weight. A move has a cost too. */
     private static final double WORTH_IT = 0.5;
 
-    private static final Comparator<PartitionId> ORDER =
-            Comparator.comparing(PartitionId::topic).thenComparingInt(PartitionId::number);
+    private static final Comparator<Weighted> HEAVIEST_FIRST = Comparator.<Weighted>comparingDouble(
+                    each -> -each.weight())
+            .thenComparing(each -> each.partition().topic())
+            .thenComparingInt(each -> each.partition().number());
 
-    private final Map<PartitionId, Double> weights = new HashMap<>();
     private final double mean;
-    private final List<Load> loads;
+    private final Loads loads;
 
-    /** The partitions that a member is to own, and their weight. */
-    private static final class Load {
-        private final Member member;
-        private final Set<PartitionId> owned = new HashSet<>();
-        private double weight;
+    /** The partitions that each member is to own, by the readers of their topics. */
+    private final Map<Load, Map<Audience, NavigableSet<Weighted>>> shares = new HashMap<>();
 
-        private Load(Member member) {
-            this.member = member;
-        }
+    private final Map<PartitionId, UUID> owners = new HashMap<>();
 
-        private boolean mayRead(PartitionId partition) {
-            return member.topics().contains(partition.topic());
-        }
-    }
+    private record Weighted(PartitionId partition, double weight, Audience audience) {}
 
-    private LagAssignment(Collection<Member> members, Map<PartitionId, Long> lags) {
-        double average = lags.values().stream().mapToLong(lag -> lag).average().orElse(0);
-        lags.forEach((partition, lag) -> weights.put(partition, lag + average + 1));
-        mean = 2 * average + 1;
-        loads = members.stream()
-                .sorted(Comparator.comparing(Member::id))
-                .map(Load::new)
-                .toList();
+    /** @param miss the difference between the partition's weight and the one that would make the two loads equal */
+    private record Move(Weighted moved, Load to, double miss) {}
+
+    private LagAssignment(Collection<Member> members, double mean) {
+        this.mean = mean;
+        this.loads = new Loads(members);
     }
 
     /**
@@ -65,84 +60,78 @@ final class LagAssignment {
      */
     static Map<PartitionId, UUID> target(
             Collection<Member> members, Map<PartitionId, Long> lags, Map<PartitionId, UUID> before) {
-        LagAssignment assignment = new LagAssignment(members, lags);
-        assignment.fill(before);
-        assignment.even();
-        Map<PartitionId, UUID> owners = new HashMap<>();
-        assignment.loads.forEach(load -> load.owned.forEach(partition -> owners.put(partition, load.member.id())));
-        return owners;
+        double average = lags.values().stream().mapToLong(lag -> lag).average().orElse(0);
+        LagAssignment assignment = new LagAssignment(members, 2 * average + 1);
+        List<Weighted> partitions = new ArrayList<>();
+        lags.forEach((partition, lag) -> {
+            Audience audience = assignment.loads.audience(partition.topic());
+            if (audience != null) {
+                partitions.add(new Weighted(partition, lag + average + 1, audience));
+            }
+        });
+        partitions.sort(HEAVIEST_FIRST);
+        assignment.fill(partitions, before);
+        assignment.loads.balance(assignment::relieve);
+        return assignment.owners;
     }
 
-    private double weight(PartitionId partition) {
-        return weights.getOrDefault(partition, 1.0);
+    private Map<Audience, NavigableSet<Weighted>> share(Load load) {
+        return shares.computeIfAbsent(load, any -> new LinkedHashMap<>());
     }
 
-    private void give(Load load, PartitionId partition) {
-        load.owned.add(partition);
-        load.weight += weight(partition);
+    private NavigableSet<Weighted> owned(Load load, Audience audience) {
+        return share(load).computeIfAbsent(audience, any -> new TreeSet<>(HEAVIEST_FIRST));
     }
 
-    private void fill(Map<PartitionId, UUID> before) {
-        Map<UUID, Load> byId = new HashMap<>();
-        loads.forEach(load -> byId.put(load.member.id(), load));
-        List<PartitionId> free = new ArrayList<>();
-        for (PartitionId partition : weights.keySet()) {
-            Load owner = byId.get(before.getOrDefault(partition, new UUID(0, 0)));
-            if (owner != null && owner.mayRead(partition)) {
-                give(owner, partition);
+    private void give(Load to, Weighted given) {
+        owned(to, given.audience()).add(given);
+        loads.add(to, given.weight());
+        owners.put(given.partition(), to.member().id());
+    }
+
+    private void fill(List<Weighted> partitions, Map<PartitionId, UUID> before) {
+        List<Weighted> free = new ArrayList<>();
+        for (Weighted each : partitions) {
+            Load owner = loads.reader(before.get(each.partition()), each.partition().topic());
+            if (owner == null) {
+                free.add(each);
             } else {
-                free.add(partition);
+                give(owner, each);
             }
         }
-        free.sort(Comparator.<PartitionId>comparingDouble(partition -> -weight(partition))
-                .thenComparing(ORDER));
-        for (PartitionId partition : free) {
-            loads.stream()
-                    .filter(load -> load.mayRead(partition))
-                    .min(Comparator.comparingDouble(load -> load.weight))
-                    .ifPresent(load -> give(load, partition));
-        }
+        free.forEach(each -> give(each.audience().readers().first(), each));
     }
 
-    /** Balances the loads. Each move reduces the sum of their squares, so the loop terminates. */
-    private void even() {
-        List<Load> left = new ArrayList<>(loads);
-        while (left.size() > 1) {
-            Load fullest = left.stream()
-                    .max(Comparator.comparingDouble(load -> load.weight))
-                    .orElseThrow();
-            if (!relieve(fullest)) {
-                left.remove(fullest);
-            }
-        }
-    }
-
+    /** Makes the best move, if there is one. Each move reduces the sum of the squares of the loads, so they end. */
     private boolean relieve(Load fullest) {
-        List<Load> emptiest = loads.stream()
-                .filter(load -> fullest.weight - load.weight > WORTH_IT * mean)
-                .sorted(Comparator.comparingDouble(load -> load.weight))
-                .toList();
-        for (Load to : emptiest) {
-            PartitionId moved = best(fullest, to);
-            if (moved != null) {
-                fullest.owned.remove(moved);
-                fullest.weight -= weight(moved);
-                give(to, moved);
-                return true;
-            }
+        Move best = share(fullest).keySet().stream()
+                .flatMap(audience -> moves(fullest, audience))
+                .min(Comparator.comparing(Move::to, Loads.SMALLEST_FIRST).thenComparingDouble(Move::miss))
+                .orElse(null);
+        if (best == null) {
+            return false;
         }
-        return false;
+        owned(fullest, best.moved().audience()).remove(best.moved());
+        loads.add(fullest, -best.moved().weight());
+        give(best.to(), best.moved());
+        return true;
     }
 
     /**
-     * Returns the partition whose move makes the two loads most equal; null: each move would only swap the two loads.
+     * Returns the moves to the reader with the smallest load that make the two loads most equal: of the next lighter and
+     * the next heavier partition than half their difference. It omits a move that would only swap the two loads.
      */
-    private @Nullable PartitionId best(Load from, Load to) {
-        double apart = from.weight - to.weight;
-        return from.owned.stream()
-                .filter(partition -> to.mayRead(partition) && weight(partition) < apart * (1 - WORTH_IT / 10))
-                .min(Comparator.<PartitionId>comparingDouble(partition -> Math.abs(apart / 2 - weight(partition)))
-                        .thenComparing(ORDER))
-                .orElse(null);
+    private Stream<Move> moves(Load from, Audience audience) {
+        Load to = audience.readers().first();
+        double apart = from.weight() - to.weight();
+        NavigableSet<Weighted> owned = owned(from, audience);
+        if (apart <= WORTH_IT * mean || owned.isEmpty()) {
+            return Stream.empty();
+        }
+        Weighted ideal = new Weighted(owned.first().partition(), apart / 2, audience);
+        return Stream.of(owned.ceiling(ideal), owned.floor(ideal))
+                .filter(Objects::nonNull)
+                .filter(each -> each.weight() < apart * (1 - WORTH_IT / 10))
+                .map(each -> new Move(each, to, Math.abs(apart / 2 - each.weight())));
     }
 }
