@@ -96,7 +96,8 @@ final class Emitter implements Flow.Subscription {
         }
         try {
             while (awaitDemand()) {
-                Item<ConsumerRecord> next = queue.take();
+                // Deliveries do not report how long they take, so they never come in runs.
+                Item<ConsumerRecord> next = (Item<ConsumerRecord>) queue.take();
                 if (next == null) {
                     break;
                 }

@@ -11,9 +11,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -97,6 +101,40 @@ class GroupSubscriptionTest {
         Queue<String> all = new ConcurrentLinkedQueue<>(first);
         all.addAll(second);
         assertThat(all).doesNotHaveDuplicates();
+        assertThat(lag()).isZero();
+    }
+
+    /** The handler is fast, so most records are handled in runs. */
+    @Test
+    void keepsTheOrderOfEachKeyThroughFailuresAndRebalancesOfAFastHandler() {
+        int rounds = 6;
+        int perRound = 6_000;
+        AtomicLongArray due = new AtomicLongArray(3 * PARTITIONS);
+        AtomicInteger handled = new AtomicInteger();
+        Queue<String> wrong = new ConcurrentLinkedQueue<>();
+        Set<Long> failed = ConcurrentHashMap.newKeySet();
+        RecordHandler handler = record -> {
+            int partition = record.topicPartition().partition();
+            long offset = record.offset();
+            if (offset % 5_003 == 5_002 && failed.add(offset * PARTITIONS + partition)) {
+                throw new IllegalStateException("once");
+            }
+            if (due.getAndIncrement(3 * partition + (int) (offset % 3)) != offset / 3) {
+                wrong.add(text(record));
+            }
+            handled.incrementAndGet();
+        };
+        try (Subscription first = member(handler)) {
+            for (int round = 0; round < rounds; round++) {
+                try (Subscription second = member(handler)) {
+                    produce(round * perRound, (round + 1) * perRound);
+                    assertThat(second.parked()).isEmpty();
+                }
+            }
+            await().until(() -> handled.get() >= PARTITIONS * rounds * perRound);
+            assertThat(first.parked()).isEmpty();
+        }
+        assertThat(wrong).isEmpty();
         assertThat(lag()).isZero();
     }
 

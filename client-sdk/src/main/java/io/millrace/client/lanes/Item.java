@@ -1,7 +1,7 @@
 package io.millrace.client.lanes;
 
-/** A record in its lane. Only {@link Lanes} modifies it. */
-public final class Item<R> {
+/** A record in its lane. Only {@link Lanes} and the worker that handles it modify it. */
+public final class Item<R> implements Task<R> {
     final Lane<R> lane;
 
     /** Sequence number of the record; the lowest one is handled first. */
@@ -13,6 +13,7 @@ public final class Item<R> {
     int failures;
     long beganNanos;
     boolean wasParked;
+    long tookNanos;
 
     Item(Lane<R> lane, long number, long offset, R record, int bytes) {
         this.lane = lane;
@@ -24,6 +25,11 @@ public final class Item<R> {
 
     public R record() {
         return record;
+    }
+
+    /** Notes how long the handler took. Without it, {@link Lanes} makes no runs. */
+    public void took(long nanos) {
+        tookNanos = nanos;
     }
 
     /** Returns whether this is a timed retry of a parked record. */

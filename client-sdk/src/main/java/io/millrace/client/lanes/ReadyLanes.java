@@ -32,6 +32,13 @@ final class ReadyLanes<R> {
         return isInOrder ? inOrder.poll() : others.poll();
     }
 
+    /** Returns the number of the oldest record; the largest long if there is none. */
+    long oldest() {
+        return Math.min(
+                inOrder.isEmpty() ? Long.MAX_VALUE : inOrder.getFirst().readyNumber,
+                others.isEmpty() ? Long.MAX_VALUE : others.element().readyNumber);
+    }
+
     boolean isEmpty() {
         return inOrder.isEmpty() && others.isEmpty();
     }

@@ -21,24 +21,49 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Random reads, handlers, failures, parkings and restarts against a model that knows which records are finished. */
+/** Random reads, handlers, runs, failures, parkings and restarts against a model that knows which records are finished. */
 @FullStage
 class LanesTest {
     private static final int RECORDS = 150;
     private static final int NO_KEY = 0;
 
-    @Seeds(500)
+    @Seeds(1000)
     void handlesEachKeyInOrderAndNeverPassesWhatIsUnfinished(long seed) {
-        Run run = new Run(new Random(seed));
+        Model model = new Model(new Random(seed));
         for (int i = 0; i < 600; i++) {
-            run.step();
-            run.checkPosition();
+            model.step();
+            model.checkPosition();
         }
-        run.complete();
+        model.complete();
+    }
+
+    private static <R> void take(Lanes<R> lanes, Track<R> track, long offset, byte @Nullable [] key, R record) {
+        Run<R> run = new Run<>(1);
+        run.add(offset, key, record, 1);
+        lanes.take(track, run);
+    }
+
+    private static <R> @Nullable Item<R> next(Lanes<R> lanes, long nowNanos) {
+        return (Item<R>) lanes.next(nowNanos);
+    }
+
+    /** Lets another partition show that the handler is fast. */
+    private static void showSpeed(Lanes<Long> lanes) {
+        Track<Long> other = lanes.open(Progress.at(0));
+        for (long offset = 0; offset < 1000; offset++) {
+            take(lanes, other, offset, null, offset);
+            Task<Long> task = Objects.requireNonNull(lanes.next(0));
+            if (task instanceof Run<Long> run) {
+                assertThat(lanes.ended(run, false, 1)).isNull();
+            } else {
+                ((Item<Long>) task).took(1);
+                lanes.finished((Item<Long>) task);
+            }
+        }
     }
 
     /** One partition, one reader, some workers. */
-    private static final class Run {
+    private static final class Model {
         private final Random random;
         private final Lanes<Long> lanes;
         private final NavigableMap<Long, Integer> log = new TreeMap<>();
@@ -48,13 +73,18 @@ class LanesTest {
         /** Gone from the log, which nobody can know before reading passes them. */
         private final Set<Long> lost = new HashSet<>();
 
-        private final List<Item<Long>> running = new ArrayList<>();
+        private final List<Task<Long>> running = new ArrayList<>();
+
+        /** One in this many records fails. Runs need stretches without failures. */
+        private final int failureOdds;
+
+        private long ownedUntil = Long.MAX_VALUE / 2;
         private Track<Long> track;
         private long readAt;
         private long readEnd;
         private long now;
 
-        Run(Random random) {
+        Model(Random random) {
             this.random = random;
             this.lanes = new Lanes<>(
                     new Retries(random.nextInt(3, 7), new Backoff(10, 100), random.nextInt(2) * 500L), random);
@@ -65,6 +95,10 @@ class LanesTest {
             }
             this.logEnd = offset + random.nextInt(3);
             this.track = lanes.open(Progress.at(0));
+            this.failureOdds = random.nextInt(3) == 0 ? 2 : random.nextInt(5, 60);
+            if (random.nextInt(4) > 0) {
+                showSpeed(lanes);
+            }
         }
 
         void step() {
@@ -74,11 +108,15 @@ class LanesTest {
             } else if (die < 55) {
                 start();
             } else if (die < 85) {
-                end(random.nextBoolean());
+                end(random.nextInt(failureOdds) == 0);
             } else if (die < 87) {
                 lanes.spillStuck(Set.of(track), now + TimeUnit.SECONDS.toNanos(1));
+            } else if (die < 90) {
+                now += random.nextInt(20) == 0 ? Runs.PATIENCE_NANOS : random.nextInt(60);
             } else if (die < 91) {
-                now += random.nextInt(60);
+                own(now + random.nextInt(-20, 200));
+            } else if (die < 92 && readAt < logEnd) {
+                readAt = Math.min(readAt, lanes.progress(track).position());
             } else if (die < 97) {
                 resume(random.nextInt(4) == 0);
             } else if (die < 98) {
@@ -88,17 +126,26 @@ class LanesTest {
             }
         }
 
+        private void own(long until) {
+            ownedUntil = until;
+            lanes.ownedUntil(track, until);
+        }
+
         private void read(int count) {
+            Run<Long> run = new Run<>(count);
             for (int i = 0; i < count; i++) {
                 Map.Entry<Long, Integer> next = log.ceilingEntry(readAt);
                 if (next == null) {
                     readAt = logEnd;
                 } else {
-                    lanes.take(track, next.getKey(), key(next.getValue()), next.getKey(), 1);
+                    run.add(next.getKey(), key(next.getValue()), next.getKey(), 1);
                     readAt = next.getKey() + 1;
                 }
-                lanes.reached(track, readAt);
             }
+            if (run.size() > 0) {
+                lanes.take(track, run);
+            }
+            lanes.reached(track, readAt);
             readEnd = Math.max(readEnd, readAt);
             lost.removeIf(each -> each < readAt);
         }
@@ -108,35 +155,64 @@ class LanesTest {
         }
 
         private void start() {
-            Item<Long> item = lanes.next(now);
-            if (item == null) {
-                return;
+            Task<Long> task = lanes.next(now);
+            if (task != null) {
+                started(task);
             }
-            int key = key(item);
-            assertThat(finished).doesNotContain(item.record());
+        }
+
+        private void started(Task<Long> task) {
+            long record = record(task);
+            int key = key(task);
+            assertThat(now).isLessThan(ownedUntil);
+            assertThat(finished).doesNotContain(record);
+            assertThat(running).noneMatch(each -> record(each) == record);
             if (key != NO_KEY) {
                 assertThat(running).noneMatch(each -> key(each) == key);
-                log.headMap(item.record()).forEach((offset, other) -> {
+                log.headMap(record).forEach((offset, other) -> {
                     if (other == key) {
                         assertThat(finished).contains(offset);
                     }
                 });
             }
-            running.add(item);
+            running.add(task);
         }
 
-        private int key(Item<Long> item) {
-            return Objects.requireNonNull(log.get(item.record()));
+        private static long record(Task<Long> task) {
+            return task instanceof Run<Long> run ? run.record() : ((Item<Long>) task).record();
         }
 
+        private int key(Task<Long> task) {
+            return Objects.requireNonNull(log.get(record(task)));
+        }
+
+        /** Ends the handler of a record, as a worker does. */
         private void end(boolean badly) {
             if (running.isEmpty()) {
                 return;
             }
-            Item<Long> item = running.remove(random.nextInt(running.size()));
+            Task<Long> task = running.remove(random.nextInt(running.size()));
             if (!badly) {
+                finished.add(record(task));
+            }
+            if (!(task instanceof Run<Long> run)) {
+                settle((Item<Long>) task, badly);
+            } else if (!badly && run.advance(now)) {
+                assertThat(lanes.isRetired(track)).isFalse();
+                started(run);
+            } else {
+                Item<Long> last = lanes.ended(run, badly, now);
+                assertThat(last == null ? run.record() : last.record()).isEqualTo(run.record());
+                if (last != null) {
+                    settle(last, badly);
+                }
+            }
+        }
+
+        private void settle(Item<Long> item, boolean badly) {
+            if (!badly) {
+                item.took(1);
                 lanes.finished(item);
-                finished.add(item.record());
             } else if (!lanes.failed(item, random.nextInt(5) == 0, now)) {
                 lanes.park(item, new Poison(item.failures(), "no", Instant.EPOCH), now);
             }
@@ -152,26 +228,22 @@ class LanesTest {
                 }
             }
             lanes.resumeDue(track, now);
-            readAt = lanes.nextWanted(track);
+            readAt = track.runs.isEmpty() ? lanes.nextWanted(track) : Math.max(readAt, lanes.nextWanted(track));
         }
 
         /** Another goes on from what was committed; what was finished beyond the text's end is done again. */
         private void restart() {
             lanes.retire(track);
-            for (Item<Long> each : running) {
-                if (random.nextBoolean()) {
-                    lanes.finished(each);
-                    finished.add(each.record());
-                } else {
-                    lanes.failed(each, false, now);
-                }
+            while (!running.isEmpty()) {
+                assertThat(lanes.isQuiet(track)).isFalse();
+                end(random.nextBoolean());
             }
-            running.clear();
             assertThat(lanes.isQuiet(track)).isTrue();
             assertThat(lanes.held().records()).isZero();
             Progress progress = lanes.progress(track);
             Progress known = Progress.parse(progress.position(), progress.text(random.nextBoolean() ? 4096 : 12));
             track = lanes.open(known);
+            ownedUntil = Long.MAX_VALUE / 2;
             readAt = known.position();
             readEnd = known.end();
             finished.removeIf(each -> each >= known.end());
@@ -182,7 +254,7 @@ class LanesTest {
             Long any = log.ceilingKey(readAt + random.nextInt(20));
             if (any != null
                     && !finished.contains(any)
-                    && running.stream().noneMatch(each -> each.record().equals(any))) {
+                    && running.stream().noneMatch(each -> record(each) == any)) {
                 boolean isHeld = any < readEnd && !track.frontier.awaits(any);
                 if (!isHeld) {
                     log.remove(any);
@@ -205,11 +277,15 @@ class LanesTest {
                     expected = Math.min(expected, each);
                 }
             }
+            lanes.reached(track, readAt);
             assertThat(lanes.progress(track).position()).isEqualTo(expected);
+            assertThat(lanes.running(track)).isEqualTo(running.size());
         }
 
         void complete() {
-            while (finished.size() < log.size() || readAt < logEnd) {
+            own(Long.MAX_VALUE / 2);
+            for (int steps = 0; finished.size() < log.size() || readAt < logEnd; steps++) {
+                assertThat(steps).isLessThan(100 * RECORDS);
                 read(10);
                 now += 100;
                 resume(false);
@@ -226,18 +302,18 @@ class LanesTest {
     void goesOnWithOthersWhileAKeyIsParked() {
         Lanes<String> lanes = new Lanes<>(new Retries(1, new Backoff(1, 1)), new Random(1));
         Track<String> track = lanes.open(Progress.at(10));
-        lanes.take(track, 10, new byte[] {1}, "bad", 1);
-        lanes.take(track, 11, new byte[] {1}, "behind", 1);
-        lanes.take(track, 12, new byte[] {2}, "good", 1);
-        Item<String> bad = Objects.requireNonNull(lanes.next(0));
+        take(lanes, track, 10, new byte[] {1}, "bad");
+        take(lanes, track, 11, new byte[] {1}, "behind");
+        take(lanes, track, 12, new byte[] {2}, "good");
+        Item<String> bad = Objects.requireNonNull(next(lanes, 0));
         assertThat(lanes.failed(bad, false, 0)).isFalse();
         lanes.park(bad, new Poison(1, "no", Instant.EPOCH), 0);
-        Item<String> good = Objects.requireNonNull(lanes.next(0));
+        Item<String> good = Objects.requireNonNull(next(lanes, 0));
         assertThat(good.record()).isEqualTo("good");
         lanes.finished(good);
-        lanes.take(track, 13, new byte[] {1}, "behind as well", 1);
+        take(lanes, track, 13, new byte[] {1}, "behind as well");
 
-        assertThat(lanes.next(0)).isNull();
+        assertThat(next(lanes, 0)).isNull();
         assertThat(lanes.progress(track)).isEqualTo(new Progress(10, 14, List.of(10L, 11L, 13L), Map.of()));
         assertThat(lanes.parked(track)).singleElement().satisfies(lane -> {
             assertThat(lane.offset()).isEqualTo(10);
@@ -252,8 +328,8 @@ class LanesTest {
     private static List<Long> handle(Lanes<Long> lanes, Track<Long> track, long to, boolean isBad) {
         List<Long> finished = new ArrayList<>();
         for (long offset = lanes.nextWanted(track); offset < to; offset++) {
-            lanes.take(track, offset, new byte[] {(byte) (offset % 20)}, offset, 1);
-            for (Item<Long> item = lanes.next(0); item != null; item = lanes.next(0)) {
+            take(lanes, track, offset, new byte[] {(byte) (offset % 20)}, offset);
+            for (Item<Long> item = next(lanes, 0); item != null; item = next(lanes, 0)) {
                 if (isBad && item.record() % 20 == 0) {
                     lanes.failed(item, true, 0);
                     lanes.park(item, new Poison(1, "no", Instant.EPOCH), 0);
@@ -302,7 +378,7 @@ class LanesTest {
 
         assertThat(lanes.resumeDue(track, 100)).isFalse();
         assertThat(lanes.nextWanted(track)).isEqualTo(1_000);
-        Item<Long> poison = Objects.requireNonNull(lanes.next(100));
+        Item<Long> poison = Objects.requireNonNull(next(lanes, 100));
         assertThat(poison.record()).isZero();
         assertThat(poison.failures())
                 .as("no attempts are restored, so another failure parks it at once")
@@ -319,12 +395,64 @@ class LanesTest {
         Lanes<String> lanes = new Lanes<>(new Retries(1, new Backoff(1, 1)), new Random(1));
         Track<String> track = lanes.open(Progress.at(0));
         lanes.ownedUntil(track, 100);
-        lanes.take(track, 0, null, "first", 1);
-        lanes.take(track, 1, null, "second", 1);
+        take(lanes, track, 0, null, "first");
+        take(lanes, track, 1, null, "second");
 
-        assertThat(lanes.next(99)).isNotNull();
-        assertThat(lanes.next(100)).isNull();
+        assertThat(next(lanes, 99)).isNotNull();
+        assertThat(next(lanes, 100)).isNull();
         lanes.ownedUntil(track, 200);
-        assertThat(lanes.next(100)).extracting(Item::record).isEqualTo("second");
+        assertThat(next(lanes, 100)).extracting(Item::record).isEqualTo("second");
+    }
+
+    private static Run<Long> run(long from, int... keys) {
+        Run<Long> run = new Run<>(keys.length);
+        for (int i = 0; i < keys.length; i++) {
+            run.add(from + i, new byte[] {(byte) keys[i]}, from + i, 1);
+        }
+        return run;
+    }
+
+    @Test
+    void workersTakeTheRunsOfDifferentPartitionsAndTheKeysBehindABlockedRecord() {
+        Lanes<Long> lanes = new Lanes<>(new Retries(1, new Backoff(1, 1)), new Random(1));
+        showSpeed(lanes);
+        Track<Long> track = lanes.open(Progress.at(0));
+        Run<Long> blocked = run(0, 1, 2, 2, 3);
+        Run<Long> other = run(100, 1);
+        lanes.take(track, blocked);
+        lanes.take(track, run(4, 4));
+        lanes.take(lanes.open(Progress.at(100)), other);
+
+        assertThat(lanes.next(0)).isSameAs(blocked);
+        assertThat(lanes.next(0)).isSameAs(other);
+        assertThat(lanes.ended(other, false, 1)).isNull();
+        assertThat(blocked.advance(1)).isTrue();
+        assertThat(lanes.next(1)).isNull();
+        assertThat(lanes.watchNanos()).hasValue(Runs.PATIENCE_NANOS);
+
+        long later = Runs.PATIENCE_NANOS;
+        assertThat(next(lanes, later)).extracting(Item::record).isEqualTo(3L);
+        assertThat(next(lanes, later)).extracting(Item::record).isEqualTo(4L);
+        assertThat(lanes.next(later)).isNull();
+        assertThat(lanes.progress(track).position()).isOne();
+    }
+
+    @Test
+    void aPartitionGetsRunsAgainWhenItsFailedRecordIsFinished() {
+        Lanes<Long> lanes = new Lanes<>(new Retries(2, new Backoff(1, 1)), new Random(1));
+        showSpeed(lanes);
+        Track<Long> track = lanes.open(Progress.at(0));
+        Run<Long> failing = run(0, 1);
+        lanes.take(track, failing);
+        assertThat(lanes.next(0)).isSameAs(failing);
+        lanes.failed(Objects.requireNonNull(lanes.ended(failing, true, 0)), false, 0);
+        lanes.take(track, run(1, 1));
+
+        lanes.finished(Objects.requireNonNull(next(lanes, 10)));
+        Run<Long> later = run(2, 1, 2);
+        lanes.take(track, later);
+        lanes.finished(Objects.requireNonNull(next(lanes, 10)));
+
+        assertThat(lanes.next(10)).isSameAs(later);
     }
 }
