@@ -10,7 +10,8 @@ import java.util.Map;
  * @param prefetchBytes {@code prefetch.bytes}: maximum size of prefetched records. Default: 32 MiB or an eighth of the
  *     heap, whichever is less
  * @param fetchBytes {@code fetch.bytes}: maximum size of a response; a larger batch is returned on its own
- * @param partitionFetchBytes {@code partition.fetch.bytes}: maximum bytes per partition in a response
+ * @param partitionFetchBytes {@code partition.fetch.bytes}: maximum bytes per partition in a response. While few
+ *     partitions have a backlog, each gets its share of the prefetch instead, if that is larger
  * @param minBytes {@code min.bytes}: the broker responds once this much data is available, or after
  *     {@code max.wait.millis}
  * @param maxWait {@code max.wait.millis}: maximum time that the broker waits for records

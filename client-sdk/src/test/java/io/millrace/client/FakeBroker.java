@@ -168,6 +168,7 @@ final class FakeBroker implements AutoCloseable {
 
     private Server server;
     private final int port;
+    private final int maxCallsPerConnection;
 
     /** The port that the cluster names for this broker. */
     private volatile int advertisedPort;
@@ -190,6 +191,11 @@ final class FakeBroker implements AutoCloseable {
 
     /** One more broker of a cluster. */
     FakeBroker(FakeState state) {
+        this(state, 256);
+    }
+
+    FakeBroker(FakeState state, int maxCallsPerConnection) {
+        this.maxCallsPerConnection = maxCallsPerConnection;
         this.state = state;
         this.lock = state.lock;
         this.server = start(FreePorts.take(1).get(0)); // a restart needs the same port
@@ -206,6 +212,7 @@ final class FakeBroker implements AutoCloseable {
         try {
             return NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), wantedPort))
                     .directExecutor()
+                    .maxConcurrentCallsPerConnection(maxCallsPerConnection)
                     .flowControlWindow(8 << 20)
                     .maxInboundMessageSize(64 << 20)
                     .intercept(new Freezer())

@@ -13,6 +13,7 @@ import io.millrace.v1.Placement;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -121,6 +122,45 @@ class SubscriptionTest {
             }
         });
         assertThat(lag()).isZero();
+    }
+
+    @Test
+    void aBlockedRecordOfAFastHandlerDelaysOnlyItsKey() {
+        produce(20, 5_000);
+        CountDownLatch release = new CountDownLatch(1);
+        AtomicInteger handled = new AtomicInteger();
+        byte[] blocked = bytes("k7");
+        byte[] late = bytes("4990");
+        try (Subscription subscription = subscribe().workers(2).handle(record -> {
+            if (Arrays.equals(record.key(), blocked) && Arrays.equals(record.value(), late)) {
+                release.await();
+            }
+            handled.incrementAndGet();
+        })) {
+            await().until(() -> handled.get() == 100_000 - 10);
+            release.countDown();
+            await().until(() -> handled.get() == 100_000);
+            assertThat(subscription.parked()).isEmpty();
+        }
+        assertThat(lag()).isZero();
+    }
+
+    @Test
+    void commitsWithMoreStreamsThanOneConnectionTakes() {
+        try (FakeBroker narrow = new FakeBroker(new FakeState(), 4);
+                MillraceClient many = Millrace.connect(narrow.address())) {
+            narrow.topic("t", 1, Placement.RANGES);
+            try (Producer producer = many.newProducer()) {
+                producer.send(ProducerRecord.of("t", bytes("k"), bytes("0")), (metadata, error) -> {});
+            }
+            for (int i = 0; i < 6; i++) {
+                many.subscribe("t").handle(record -> {});
+            }
+            many.subscribe("t").group("g").commitInterval(Duration.ofMillis(10)).handle(record -> {});
+
+            await().until(() -> many.positions().of("g", "t").stream()
+                    .anyMatch(each -> each.lag().orElse(1) == 0));
+        }
     }
 
     @Test

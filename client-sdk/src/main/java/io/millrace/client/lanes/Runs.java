@@ -102,5 +102,4 @@ final class Runs<R> {
     boolean isEmpty() {
         return tracks.isEmpty();
     }
-
 }

@@ -252,9 +252,7 @@ class LanesTest {
         /** Retention or compaction takes a record that was not read yet, or is to be read again. */
         private void lose() {
             Long any = log.ceilingKey(readAt + random.nextInt(20));
-            if (any != null
-                    && !finished.contains(any)
-                    && running.stream().noneMatch(each -> record(each) == any)) {
+            if (any != null && !finished.contains(any) && running.stream().noneMatch(each -> record(each) == any)) {
                 boolean isHeld = any < readEnd && !track.frontier.awaits(any);
                 if (!isHeld) {
                     log.remove(any);

@@ -86,6 +86,7 @@ public final class PeerClient implements PeerTransport, Discovery, AutoCloseable
                     return peer == null ? null : peer.address();
                 },
                 tls,
+                PeerServer.MAX_CALLS_PER_CONNECTION,
                 channel -> channel.maxInboundMessageSize(MAX_MESSAGE_BYTES).flowControlWindow(FLOW_CONTROL_BYTES));
         this.tls = tls;
         this.nanos = nanos;

@@ -33,7 +33,7 @@ public final class PeerServer implements Introduction, AutoCloseable {
     private static final int MAX_MESSAGE_BYTES = BrokerConfig.Limits.LARGEST_BATCH_BYTES + (8 << 20);
 
     /** Commands that wait for one shard hold no threads, and must leave room for the calls to other shards. */
-    private static final int MAX_CALLS_PER_CONNECTION = 1_024;
+    static final int MAX_CALLS_PER_CONNECTION = 1_024;
 
     private final PeerErrors errors;
     private final MetadataWatchers watchers;

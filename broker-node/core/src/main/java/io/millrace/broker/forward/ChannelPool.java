@@ -1,24 +1,16 @@
 package io.millrace.broker.forward;
 
-import io.grpc.CallOptions;
 import io.grpc.Channel;
-import io.grpc.ClientCall;
-import io.grpc.ConnectivityState;
-import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
-import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
-import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.millrace.broker.cluster.Address;
 import io.millrace.broker.tls.PeerTls;
 import io.millrace.protocol.Faults;
+import io.millrace.protocol.GrowingChannel;
 import io.netty.channel.ChannelOption;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiPredicate;
 import java.util.function.IntFunction;
 import java.util.function.UnaryOperator;
@@ -35,96 +27,73 @@ public final class ChannelPool implements AutoCloseable {
     /** Without this timeout, a connection attempt that is lost in a network partition would delay the next one until the partition ends. */
     private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
 
-    private static final int READ_CONNECTION = -1;
-    private static final int GRANTED_READ_CONNECTION = -2;
-
     /** The grants of its calls limit the memory of that connection, so its window must limit nothing. */
     private static final int GRANTED_WINDOW_BYTES = 1 << 30;
 
     private final IntFunction<@Nullable Address> addresses;
     private final PeerTls tls;
+    private final int maxCalls;
     private final UnaryOperator<NettyChannelBuilder> options;
     private final Map<Key, Connection> connections = new ConcurrentHashMap<>();
 
-    private record Key(int broker, int number) {}
+    /** Fetches have their own connections, so that their large answers do not delay appends. */
+    private enum Purpose {
+        MAIN,
+        READ,
+        GRANTED_READ
+    }
 
-    /** @param streams the number of open calls that {@link #newStream} has created */
-    private record Connection(Address address, ManagedChannel channel, AtomicInteger streams) {}
+    private record Key(int broker, Purpose purpose) {}
 
-    /** @param addresses returns the address of a broker; null: it is unknown */
+    private record Connection(Address address, GrowingChannel channel) {}
+
+    /**
+     * @param addresses returns the address of a broker; null: it is unknown
+     * @param maxCalls the number of calls that a broker accepts on one connection
+     */
     public ChannelPool(
-            IntFunction<@Nullable Address> addresses, PeerTls tls, UnaryOperator<NettyChannelBuilder> options) {
+            IntFunction<@Nullable Address> addresses,
+            PeerTls tls,
+            int maxCalls,
+            UnaryOperator<NettyChannelBuilder> options) {
         this.addresses = addresses;
         this.tls = tls;
+        this.maxCalls = maxCalls;
         this.options = options;
     }
 
     /**
-     * Returns the main connection to a broker.
+     * Returns the channel to a broker. The caller has to start each call that it creates.
      *
      * @throws io.millrace.error.FaultException SHARD_UNAVAILABLE if its address is unknown, as in all methods here
      */
-    public Channel channel(int broker) {
-        return connection(broker, 0).channel();
+    public GrowingChannel channel(int broker) {
+        return channel(broker, Purpose.MAIN);
     }
 
-    /** Returns a separate connection for fetches, so that waiting reads do not block appends. */
     Channel readChannel(int broker, boolean hasGrant) {
-        return connection(broker, hasGrant ? GRANTED_READ_CONNECTION : READ_CONNECTION)
-                .channel();
+        return channel(broker, hasGrant ? Purpose.GRANTED_READ : Purpose.READ);
     }
 
-    /** Creates a long-lived call on the first connection with fewer than {@code maxStreams}. The caller has to start it. */
-    <Q, A> ClientCall<Q, A> newStream(
-            int broker, MethodDescriptor<Q, A> method, CallOptions callOptions, int maxStreams) {
-        for (int number = 0; ; number++) {
-            Connection connection = connection(broker, number);
-            AtomicInteger streams = connection.streams();
-            if (streams.getAndUpdate(open -> Math.min(maxStreams, open + 1)) < maxStreams) {
-                return counted(connection.channel().newCall(method, callOptions), streams);
-            }
-        }
-    }
-
-    private static <Q, A> ClientCall<Q, A> counted(ClientCall<Q, A> call, AtomicInteger streams) {
-        return new SimpleForwardingClientCall<>(call) {
-            @Override
-            public void start(Listener<A> listener, Metadata headers) {
-                super.start(
-                        new SimpleForwardingClientCallListener<>(listener) {
-                            @Override
-                            public void onClose(Status status, Metadata trailers) {
-                                streams.decrementAndGet();
-                                super.onClose(status, trailers);
-                            }
-                        },
-                        headers);
-            }
-        };
-    }
-
-    private Connection connection(int broker, int number) {
+    private GrowingChannel channel(int broker, Purpose purpose) {
         Address address = addresses.apply(broker);
         if (address == null) {
             throw Faults.unavailable(
                     "broker/" + broker, "The address of broker " + broker + " is not known yet. Try again.");
         }
-        Key key = new Key(broker, number);
+        Key key = new Key(broker, purpose);
         Connection connection = connections.get(key);
         if (connection == null || !connection.address().equals(address)) {
             closeIf((other, open) -> !open.address().equals(addresses.apply(other.broker()))); // moved or removed
             connection = connections.computeIfAbsent(key, any -> {
                 NettyChannelBuilder channel = builder(broker, address);
-                if (number == GRANTED_READ_CONNECTION) {
+                if (purpose == Purpose.GRANTED_READ) {
                     channel.flowControlWindow(GRANTED_WINDOW_BYTES);
                 }
-                return new Connection(address, channel.build(), new AtomicInteger());
+                return new Connection(address, new GrowingChannel(channel::build, () -> maxCalls));
             });
         }
-        if (connection.channel().getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
-            connection.channel().resetConnectBackoff(); // the backoff grows to minutes
-        }
-        return connection;
+        return connection.channel();
     }
 
     /** Opens a connection outside the pool. The caller has to shut it down. */

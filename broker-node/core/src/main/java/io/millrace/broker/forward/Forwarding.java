@@ -84,7 +84,6 @@ public final class Forwarding implements AutoCloseable {
     private final Executor executor;
     private final ChannelPool channels;
     private final SilentBrokers silentBrokers;
-    private final int maxStreams;
 
     /** The context of all calls: they do not end with the call that the current thread serves. */
     private final Context calls;
@@ -100,13 +99,11 @@ public final class Forwarding implements AutoCloseable {
             PeerTls tls,
             SilentBrokers silentBrokers,
             Executor executor) {
-        // Half of the calls that a broker accepts on a connection are left for unary calls.
         this(
                 router,
                 partitions,
-                channels(partitions, tls),
+                channels(partitions, tls, limits.maxCallsPerConnection()),
                 silentBrokers,
-                Math.max(1, limits.maxCallsPerConnection() / 2),
                 Context.ROOT,
                 executor);
         silentBrokers.listen(channels::disconnect);
@@ -117,7 +114,6 @@ public final class Forwarding implements AutoCloseable {
             Partitions partitions,
             ChannelPool channels,
             SilentBrokers silentBrokers,
-            int maxStreams,
             Context calls,
             Executor executor) {
         this.self = router.self();
@@ -125,13 +121,12 @@ public final class Forwarding implements AutoCloseable {
         this.partitions = partitions;
         this.channels = channels;
         this.silentBrokers = silentBrokers;
-        this.maxStreams = maxStreams;
         this.calls = calls;
         this.outcomes = new Outcomes(self);
         this.executor = executor;
     }
 
-    private static ChannelPool channels(Partitions partitions, PeerTls tls) {
+    private static ChannelPool channels(Partitions partitions, PeerTls tls, int maxCalls) {
         // A stored batch may exceed the current limits of this broker.
         int maxMessageBytes = BrokerConfig.Limits.LARGEST_BATCH_BYTES + MESSAGE_OVERHEAD_BYTES;
         Metadata charged = new Metadata();
@@ -139,6 +134,7 @@ public final class Forwarding implements AutoCloseable {
         return new ChannelPool(
                 broker -> address(partitions, broker),
                 tls,
+                maxCalls,
                 channel -> channel.directExecutor()
                         .intercept(MetadataUtils.newAttachHeadersInterceptor(charged))
                         .disableRetry()
@@ -159,8 +155,7 @@ public final class Forwarding implements AutoCloseable {
 
     /** Returns a view with the same connections and its own {@link #traffic}. Closing it cancels only its own calls. */
     public Forwarding view() {
-        return new Forwarding(
-                router, partitions, channels, silentBrokers, maxStreams, Context.ROOT.withCancellation(), executor);
+        return new Forwarding(router, partitions, channels, silentBrokers, Context.ROOT.withCancellation(), executor);
     }
 
     /** Returns the other broker that leads a shard, or {@link #HERE}, which also applies if no leader is known. */
@@ -369,7 +364,7 @@ public final class Forwarding implements AutoCloseable {
     }
 
     <Q, A> ClientCall<Q, A> newStream(int broker, MethodDescriptor<Q, A> method, CallOptions options) {
-        return Origin.within(calls, () -> channels.newStream(broker, method, options, maxStreams));
+        return Origin.within(calls, () -> channels.channel(broker).newCall(method, options));
     }
 
     <Q, A> ClientCall<Q, A> newRead(int broker, boolean hasGrant, MethodDescriptor<Q, A> method, CallOptions options) {

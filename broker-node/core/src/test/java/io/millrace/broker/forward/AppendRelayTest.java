@@ -52,9 +52,9 @@ final class AppendRelayTest {
             new ChannelPool(
                     broker -> broker == 2 ? new Address("127.0.0.1", port) : null,
                     BrokerTls.NONE.peers(),
+                    256,
                     channel -> channel.directExecutor().disableRetry()),
             new SilentBrokers(Runnable::run),
-            128,
             Context.ROOT,
             Runnable::run);
     private final ForwardedTraffic traffic = forwarding.traffic();

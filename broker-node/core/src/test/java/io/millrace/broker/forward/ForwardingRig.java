@@ -112,9 +112,10 @@ public final class ForwardingRig implements AutoCloseable {
         ChannelPool channels = new ChannelPool(
                 id -> addresses.get(id - 1),
                 BrokerTls.NONE.peers(),
+                256,
                 channel -> channel.directExecutor().disableRetry());
         silent.listen(channels::disconnect);
-        forwarding = new Forwarding(router, partitions, channels, silent, 128, Context.ROOT, pool);
+        forwarding = new Forwarding(router, partitions, channels, silent, Context.ROOT, pool);
     }
 
     private static ClusterImage image(List<Address> addresses) {

@@ -24,8 +24,9 @@ class ShutdownGuardTest {
     @Test
     void aCallThatIsCancelledBeforeItsStartFailsAsUnavailable() {
         Address nobody = new Address("127.0.0.1", FreePorts.take(1).get(0));
-        try (ChannelPool pool = new ChannelPool(broker -> nobody, BrokerTls.NONE.peers(), UnaryOperator.identity())) {
-            ManagedChannel channel = (ManagedChannel) pool.channel(1);
+        try (ChannelPool pool =
+                new ChannelPool(broker -> nobody, BrokerTls.NONE.peers(), 256, UnaryOperator.identity())) {
+            ManagedChannel channel = pool.channel(1).first();
             // A channel defers its calls until it has resolved the address.
             Awaitility.await().until(() -> channel.getState(true) == ConnectivityState.TRANSIENT_FAILURE);
             ClientCall<WhoAmIRequest, WhoAmIResponse> call =

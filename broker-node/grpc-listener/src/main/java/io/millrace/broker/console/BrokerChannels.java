@@ -1,11 +1,13 @@
 package io.millrace.broker.console;
 
+import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.millrace.broker.forward.ChannelPool;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.tls.PeerTls;
+import io.millrace.protocol.GrowingChannel;
 import java.net.InetSocketAddress;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -24,52 +26,55 @@ public final class BrokerChannels implements AutoCloseable {
     private final InetSocketAddress here;
     private final Supplier<ClusterImage> image;
     private final PeerTls tls;
-    private final Map<Way, ManagedChannel> channels = new ConcurrentHashMap<>();
-
-    /** A broker limits the calls of a connection. Streams have their own, so that stalled ones block no other calls. */
-    private record Way(InetSocketAddress address, boolean isStream) {}
+    private final int maxCalls;
+    private final Map<InetSocketAddress, GrowingChannel> channels = new ConcurrentHashMap<>();
 
     /**
      * @param self id of this broker
      * @param here address on which this broker listens
+     * @param maxCalls the number of calls that a broker accepts on one connection
      */
-    public BrokerChannels(int self, InetSocketAddress here, Supplier<ClusterImage> image, PeerTls tls) {
+    public BrokerChannels(int self, InetSocketAddress here, Supplier<ClusterImage> image, PeerTls tls, int maxCalls) {
         this.self = self;
         this.here = here;
         this.image = image;
         this.tls = tls;
+        this.maxCalls = maxCalls;
     }
 
     /** Returns the connection to a broker; null: there is no such broker. */
     @Nullable
-    ManagedChannel to(int broker, boolean isStream) {
+    Channel to(int broker) {
         BrokerEntry entry = image.get().brokers().get(broker);
         BrokerEntry.Listener client = entry == null ? null : entry.client();
         if (broker == self) {
-            return here(isStream);
+            return here();
         }
         return client == null
                 ? null
-                : channel(broker, InetSocketAddress.createUnresolved(client.host(), client.port()), isStream);
+                : channel(broker, InetSocketAddress.createUnresolved(client.host(), client.port()));
     }
 
-    ManagedChannel here(boolean isStream) {
-        return channel(self, here, isStream);
+    Channel here() {
+        return channel(self, here);
     }
 
-    private ManagedChannel channel(int broker, InetSocketAddress address, boolean isStream) {
+    private Channel channel(int broker, InetSocketAddress address) {
         return channels.computeIfAbsent(
-                new Way(address, isStream),
-                any -> tls.secure(NettyChannelBuilder.forAddress(address.getHostString(), address.getPort()), broker)
-                        .userAgent(ChannelPool.USER_AGENT)
-                        .maxInboundMessageSize(MAX_BYTES)
-                        .flowControlWindow(WINDOW_BYTES)
-                        .disableRetry() // it would keep a copy of each request
-                        .build());
+                address, any -> new GrowingChannel(() -> dial(broker, address), () -> maxCalls));
+    }
+
+    private ManagedChannel dial(int broker, InetSocketAddress address) {
+        return tls.secure(NettyChannelBuilder.forAddress(address.getHostString(), address.getPort()), broker)
+                .userAgent(ChannelPool.USER_AGENT)
+                .maxInboundMessageSize(MAX_BYTES)
+                .flowControlWindow(WINDOW_BYTES)
+                .disableRetry() // it would keep a copy of each request
+                .build();
     }
 
     @Override
     public void close() {
-        channels.values().forEach(ManagedChannel::shutdownNow);
+        channels.values().forEach(GrowingChannel::shutdownNow);
     }
 }

@@ -184,7 +184,7 @@ public final class Console implements Consumer<HttpCall> {
         if (lacksLogin && !name.equals(LOGIN) && !name.equals(WHO_AM_I)) {
             throw Callers.loginRequired();
         }
-        Channel broker = broker(exchange.header("Millrace-Broker"), method.isStream());
+        Channel broker = broker(exchange.header("Millrace-Broker"));
         if (broker == null) {
             refuse(exchange, 400, "The Millrace-Broker header is not the ID of a broker in this cluster.");
             return;
@@ -194,7 +194,7 @@ public final class Console implements Consumer<HttpCall> {
         headers.put(Transport.CONSOLE, consoleKey);
         then(exchange, requests.read(exchange, caller, lacksLogin, method.request()), request -> {
             sessions.requireValid(caller); // the client decides how long its body takes
-            new JsonCall(exchange, method, caller, broker, shared).start(request, headers);
+            new JsonCall(exchange, method, caller, broker, request.length, shared).start(request, headers);
         });
     }
 
@@ -231,12 +231,12 @@ public final class Console implements Consumer<HttpCall> {
     }
 
     /** Returns the connection to the selected broker; null: there is no such broker. */
-    private @Nullable Channel broker(@Nullable String id, boolean isStream) {
+    private @Nullable Channel broker(@Nullable String id) {
         if (id == null) {
-            return brokers.here(isStream);
+            return brokers.here();
         }
         try {
-            return brokers.to(Integer.parseInt(id), isStream);
+            return brokers.to(Integer.parseInt(id));
         } catch (NumberFormatException e) {
             return null;
         }

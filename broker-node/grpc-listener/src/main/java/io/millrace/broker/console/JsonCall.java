@@ -71,12 +71,22 @@ final class JsonCall extends ClientCall.Listener<byte[]> {
     /** @param bulk prints large responses */
     record Shared(Admission admission, ConsoleSessions sessions, Executor executor, Executor bulk) {}
 
-    JsonCall(HttpCall exchange, JsonCalls.Method method, Caller caller, Channel broker, Shared shared) {
+    /** @throws FaultException OVERLOADED */
+    JsonCall(
+            HttpCall exchange,
+            JsonCalls.Method method,
+            Caller caller,
+            Channel broker,
+            int requestBytes,
+            Shared shared) {
         this.exchange = exchange;
         this.method = method;
         this.caller = caller;
         this.shared = shared;
         this.hold = exchange.hold();
+        if (!hold.tryResize(requestBytes)) {
+            throw Faults.failed(io.millrace.error.ErrorCode.OVERLOADED, "", HttpCall.OVERLOADED);
+        }
         this.call = broker.newCall(
                 method.grpc(),
                 CallOptions.DEFAULT
@@ -86,11 +96,7 @@ final class JsonCall extends ClientCall.Listener<byte[]> {
                         .withDeadlineAfter(method.timeout().toSeconds(), TimeUnit.SECONDS));
     }
 
-    /** @throws FaultException OVERLOADED */
     void start(byte[] request, Metadata headers) {
-        if (!hold.tryResize(request.length)) {
-            throw Faults.failed(io.millrace.error.ErrorCode.OVERLOADED, "", HttpCall.OVERLOADED);
-        }
         // The events wait until the call is complete, because a call is not thread safe.
         synchronized (this) {
             call.start(this, headers);

@@ -177,7 +177,8 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
                                         ? new InetSocketAddress(InetAddress.getLoopbackAddress(), grpc.port())
                                         : bound,
                                 host.view()::image,
-                                host.tls().peers()));
+                                host.tls().peers(),
+                                host.config().limits().maxCallsPerConnection()));
         return new Console(
                 grpc.methods(), channels, listen.consoleHosts(), host.parts().pool("console", CONSOLE_THREADS));
     }

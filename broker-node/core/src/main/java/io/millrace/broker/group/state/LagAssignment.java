@@ -92,7 +92,8 @@ final class LagAssignment {
     private void fill(List<Weighted> partitions, Map<PartitionId, UUID> before) {
         List<Weighted> free = new ArrayList<>();
         for (Weighted each : partitions) {
-            Load owner = loads.reader(before.get(each.partition()), each.partition().topic());
+            Load owner =
+                    loads.reader(before.get(each.partition()), each.partition().topic());
             if (owner == null) {
                 free.add(each);
             } else {

@@ -26,8 +26,8 @@ final class Loads {
 
     private final Map<UUID, Load> members = new HashMap<>();
     private final Map<UUID, Audience> topics = new HashMap<>();
-    private final TreeSet<Load> unsettled = new TreeSet<>(
-            Comparator.<Load>comparingDouble(load -> -load.weight).thenComparingInt(load -> load.number));
+    private final TreeSet<Load> unsettled =
+            new TreeSet<>(Comparator.<Load>comparingDouble(load -> -load.weight).thenComparingInt(load -> load.number));
 
     /** A member, and the weight of the partitions that it is to own. */
     static final class Load {
@@ -84,7 +84,8 @@ final class Loads {
     Loads(Collection<Member> all) {
         List<Load> loads = new ArrayList<>();
         Map<UUID, BitSet> readers = new HashMap<>();
-        for (Member member : all.stream().sorted(Comparator.comparing(Member::id)).toList()) {
+        for (Member member :
+                all.stream().sorted(Comparator.comparing(Member::id)).toList()) {
             Load load = new Load(member, loads.size());
             loads.add(load);
             members.put(member.id(), load);

@@ -33,7 +33,8 @@ class LargeAssignmentTest {
     void dividesTenThousandPartitionsQuickly(int topics, int memberCount, boolean hasOneOwner) {
         int[] counts = new int[topics];
         Arrays.fill(counts, PARTITIONS / topics);
-        Set<UUID> all = Set.copyOf(IntStream.range(0, topics).mapToObj(i -> topic(i)).collect(Collectors.toSet()));
+        Set<UUID> all =
+                Set.copyOf(IntStream.range(0, topics).mapToObj(i -> topic(i)).collect(Collectors.toSet()));
         List<Member> members = IntStream.range(0, memberCount)
                 .mapToObj(i -> new Member(member(i), all, "rack" + i % 3))
                 .toList();
