@@ -53,8 +53,8 @@ mirrorSecret: ""
 
 ## Security
 
-# Empty: a new cluster requires TLS and authentication, and an existing cluster keeps its mode.
-# "off": clients need neither TLS nor authentication.
+# Empty: the cluster requires TLS and authentication.
+# "off": clients need neither TLS nor authentication. An unsecured cluster needs this value in every upgrade.
 # "brokers" and then "on" secure a running cluster.
 security: ""
 
@@ -152,7 +152,7 @@ console:
     host: ""
     className: ""
     annotations: {}
-    # Name of a Secret with the certificate of `host`.
+    # Name of a Secret with the certificate of `host`. If empty, a secured cluster uses that of the Ingress controller.
     tlsSecret: ""
 
 # Only brokers can reach the inter-broker ports. The network plugin must enforce policies.
@@ -217,8 +217,8 @@ rackLabel: topology.kubernetes.io/zone
 # Reads the label from the node instead, on any version. The chart creates a ClusterRole that can get nodes. A pod does not
 # start on a node without the label.
 rackFromNode: false
-# Whether brokers must run on different nodes: preferred or required.
-antiAffinity: preferred
+# required: each broker needs its own node. preferred: brokers can share a node, whose loss can then take a majority.
+antiAffinity: required
 # If it has a podAntiAffinity, that replaces `antiAffinity`.
 affinity: {}
 # If empty, pods are spread over zones where possible. A constraint without a labelSelector selects the brokers.

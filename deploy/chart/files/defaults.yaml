@@ -107,7 +107,7 @@ terminationGracePeriodSeconds: 90
 minReadySeconds: 15
 rackLabel: topology.kubernetes.io/zone
 rackFromNode: false
-antiAffinity: preferred
+antiAffinity: required
 affinity: {}
 topologySpreadConstraints: []
 nodeSelector: {}

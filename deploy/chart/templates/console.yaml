@@ -26,10 +26,13 @@ spec:
   {{- with .className }}
   ingressClassName: {{ quote . }}
   {{- end }}
-  {{- if .tlsSecret }}
+  {{- /* Without this section, browsers would send passwords to the controller in plaintext. */}}
+  {{- if or .tlsSecret (include "millrace.hasTls" $) }}
   tls:
     - hosts: [{{ quote .host }}]
-      secretName: {{ quote .tlsSecret }}
+      {{- with .tlsSecret }}
+      secretName: {{ quote . }}
+      {{- end }}
   {{- end }}
   rules:
     - host: {{ quote .host }}

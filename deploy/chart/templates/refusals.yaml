@@ -20,6 +20,12 @@
     {{- fail (printf "settings.%s is a map, but a setting key must be a single name that contains dots. With --set, escape the dots: 'settings.stop\\.grace=20s'" $key) }}
   {{- end }}
 {{- end }}
+{{- $variables := list }}{{ range $v.extraEnv }}{{ $variables = append $variables .name }}{{ end }}
+{{- range $key, $variable := dict "cluster.join-only" "MILLRACE_CLUSTER_JOIN_ONLY" "amqp.ack-window" "MILLRACE_AMQP_ACK_WINDOW" }}
+  {{- if or (not (kindIs "invalid" (index $v.settings $key))) (has $variable $variables) }}
+    {{- fail (printf "The setting %s no longer exists, and brokers would not start with it. Remove it from settings and extraEnv." $key) }}
+  {{- end }}
+{{- end }}
 {{- if and (include "millrace.definitions" .) (get $v.settings "definitions.file") }}
   {{- fail "The setting definitions.file would replace the values topics and definitions. Use only one of them." }}
 {{- end }}
@@ -103,10 +109,26 @@ Or disable security, which gives every client full access: --set security=off
 {{- end }}
 
 {{- /* Changes of the installed release. */}}
-{{- if and (not $hasTls) (ne $security "off") (has (include "millrace.installedSecurity" .) (list "auto" "brokers" "on")) }}
+{{- $installed := include "millrace.installedSecurity" . }}
+{{- if and (not $hasTls) (ne $security "off") (has $installed (list "auto" "brokers" "on")) }}
   {{- fail "The installed brokers have certificates, and secured brokers cannot start without them. Pass the tls values again, or use --reset-then-reuse-values. If the cluster is not secured, set security=off." }}
 {{- end }}
+{{- if and (has $security (list "" "auto")) (or (not $hasTls) (has $installed (list "none" "off" "brokers"))) }}
+  {{- fail (printf "The cluster does not require logins, and its brokers would not start without an explicit choice. Set security=%s to keep full access for every client. To require logins, see \"Secure a running release\" in %s." (eq $installed "brokers" | ternary "brokers" "off") $manual) }}
+{{- end }}
 {{- with (include "millrace.installed" . | fromJson).spec }}
+  {{- $wasRequired := ((.template.spec.affinity).podAntiAffinity).requiredDuringSchedulingIgnoredDuringExecution }}
+  {{- if and (eq $v.antiAffinity "required") (not (hasKey $v.affinity "podAntiAffinity")) (not $wasRequired) }}
+    {{- $nodes := list }}
+    {{- range $ordinal := until (min (int .replicas) $replicas | int) }}
+      {{- with ((lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $name $ordinal)).spec).nodeName }}
+        {{- if has . $nodes }}
+          {{- fail (printf "Two brokers run on the node %s, so one may not start again with antiAffinity=required. Move it to another node first, or set antiAffinity=preferred." .) }}
+        {{- end }}
+        {{- $nodes = append $nodes . }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
   {{- $claim := (first .volumeClaimTemplates).spec }}{{ $size := $claim.resources.requests.storage }}
   {{- if ne (include "millrace.bytes" $size) (include "millrace.bytes" $v.storage.size) }}
     {{- fail (printf "storage.size differs from the installed %s, and Kubernetes cannot change it in a StatefulSet. See \"Grow the volumes\" in %s." $size $manual) }}

@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 
 /** Operations on whole directories of the machine's file system. */
 public final class Directories {
+    private static final int OTHERS = 0b111;
 
     private Directories() {}
 
@@ -28,6 +29,19 @@ public final class Directories {
                     directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         } else {
             Files.createDirectories(directory);
+        }
+    }
+
+    /**
+     * Removes the permissions of users other than the owner and the group from a file or a directory. It keeps the
+     * set-group-ID bit, by which several users share a directory. Does nothing on a file system without such permissions.
+     */
+    public static void closeToOthers(Path path) throws IOException {
+        if (path.getFileSystem().supportedFileAttributeViews().contains("unix")) {
+            int mode = (int) Files.getAttribute(path, "unix:mode");
+            if ((mode & OTHERS) != 0) {
+                Files.setAttribute(path, "unix:mode", mode & ~OTHERS);
+            }
         }
     }
 

@@ -1,5 +1,6 @@
 package io.millrace.output;
 
+import io.millrace.common.Directories;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -50,6 +51,13 @@ public final class StandardOutput extends OutputStream {
     /** Returns whether another process reads the output. */
     public boolean isPipe() {
         return isPipe.getAsBoolean();
+    }
+
+    /** Prepares the output for a secret: if it is a regular file, only its owner and its group can open it afterwards. */
+    public void closeToOthers() throws IOException {
+        if (out instanceof FileOutputStream && fileType() == REGULAR) {
+            Directories.closeToOthers(Path.of("/dev/fd/1"));
+        }
     }
 
     /** Fsyncs the output if it is a regular file. */

@@ -229,6 +229,13 @@ final class AccessChangeTest {
     }
 
     @ParameterizedTest
+    @ValueSource(strings = {"payments ", "*-eu", "orders, payments"})
+    void aRuleThatWouldMatchNothingIsRefused(String name) {
+        assertThat(refusal(() -> deny("user:eve", name, ""))).isEqualTo(ErrorCode.INVALID_REQUEST);
+        assertThat(refusal(() -> deny("user:" + name, "g", ""))).isEqualTo(ErrorCode.INVALID_REQUEST);
+    }
+
+    @ParameterizedTest
     @ValueSource(strings = {"10.0.0.01", "10.0.0.300", "beef", "10.0.0", "1::2::3"})
     void theAddressOfARuleIsAnIpAddress(String address) throws Exception {
         assertThat(refusal(() -> deny("user:eve", "g", address))).isEqualTo(ErrorCode.INVALID_REQUEST);

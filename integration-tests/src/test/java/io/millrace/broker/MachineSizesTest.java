@@ -37,6 +37,7 @@ class MachineSizesTest {
     @Test
     void brokersOfDifferentSizesFormRestartAndJoinWithOneNumberOfShards() {
         try (TestCluster cluster = TestCluster.of(directory, 3)) {
+            TestBroker.init(cluster.directory(1));
             List.of(start(cluster, 1, LARGE), start(cluster, 2, MEDIUM), start(cluster, 3, LARGE))
                     .forEach(started -> cluster.adopt(started.join()));
             cluster.awaitReady();

@@ -4,6 +4,7 @@ import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.ListingCommand;
 import io.millrace.client.Access;
 import io.millrace.client.MillraceClient;
+import io.millrace.text.RuleNames;
 import java.util.List;
 import picocli.CommandLine.Command;
 
@@ -20,6 +21,18 @@ final class RulesListCommand extends ListingCommand {
         } else {
             rules.forEach(rule -> print(RuleParameters.text(rule)));
         }
+        rules.forEach(this::warnOfMistake);
         return ExitCode.OK;
+    }
+
+    /** Earlier releases accepted such rules. */
+    private void warnOfMistake(Access.Rule rule) {
+        String fault = RuleNames.subjectFault(rule.subject(), false);
+        if (fault == null) {
+            fault = RuleNames.resourceFault(rule.name(), rule.kind() == Access.Kind.TOPIC, false);
+        }
+        if (fault != null) {
+            printError("warning: this rule may match nothing: " + RuleParameters.text(rule) + "\n  " + fault);
+        }
     }
 }

@@ -56,6 +56,12 @@ final class TokenCreateCommand extends ClientCommand {
         Duration validity = lifetime == null ? Duration.ofDays(days) : lifetime;
         Access.Login token =
                 proof.authenticate(terminal, text -> client.access().createToken(user, name, validity, text));
+        try {
+            terminal.rawOut().closeToOthers();
+        } catch (IOException e) {
+            // The shell of another user has created the file, as with sudo.
+            printError("warning: other users can read the file with the token. Run: chmod o= FILE");
+        }
         print(token.token());
         printError("valid until " + token.expires());
         if (proof.isEmpty() && CurrentPassword.isNeeded(caller)) {

@@ -83,8 +83,8 @@ final class ChartIT {
 
     @ParameterizedTest
     @CsvSource({
-        "8d24c89, --reuse-values",
-        "8d24c89, -f released.yaml",
+        "8d24c89, --reuse-values --set security=off",
+        "8d24c89, -f released.yaml --set security=off",
         "c6585493, --reuse-values",
         "c6585493, -f released.yaml",
         "3ca53bee, --reuse-values",
@@ -106,7 +106,6 @@ final class ChartIT {
                 "/spec/replicas",
                 "/spec/volumeClaimTemplates",
                 POD + "/securityContext",
-                POD + "/affinity",
                 POD + "/topologySpreadConstraints",
                 POD + "/nodeSelector",
                 POD + "/tolerations",
@@ -121,6 +120,7 @@ final class ChartIT {
                 BROKER + "/args", BROKER + "/env", BROKER + "/ports", BROKER + "/volumeMounts", POD + "/volumes")) {
             assertThat(after.at(path)).as(path).containsAll(before.requiredAt(path));
         }
+        assertThat(after.at(POD + "/affinity").toString()).contains("requiredDuring");
         assertThat(shell.run("helm get hooks " + release + " | grep ^kind")).contains("Job", "NetworkPolicy");
 
         shell.run("helm rollback " + release);
@@ -139,10 +139,43 @@ final class ChartIT {
     }
 
     @Test
+    void anOpenReleaseNeedsAChoiceInEveryUpgrade() {
+        shell.run("helm install open chart " + OPEN);
+        assertRefused(upgrade("open", "--set minReadySeconds=1"), "Set security=off");
+        assertRefused(upgrade("open", SECURED), "Set security=off");
+        shell.run(upgrade("open", SECURED + OPEN));
+        shell.run(upgrade("open", SECURED + "--set security=brokers"));
+        assertRefused(upgrade("open", SECURED), "Set security=brokers");
+    }
+
+    @Test
+    void brokersThatShareANodeAreNotRequiredToPart() {
+        shell.run("helm install crowded chart --set antiAffinity=preferred " + OPEN);
+        shell.run("""
+                for pod in 0 2; do
+                  kubectl -n logs run crowded-millrace-$pod --image none --overrides '{"spec": {"nodeName": "one",
+                    "securityContext": {"runAsNonRoot": true, "seccompProfile": {"type": "RuntimeDefault"}},
+                    "containers": [{"name": "broker", "image": "none",
+                      "securityContext": {"allowPrivilegeEscalation": false, "capabilities": {"drop": ["ALL"]}}}]}}'
+                done
+                """);
+        assertRefused(upgrade("crowded", OPEN), "Two brokers run on the node one");
+        shell.run(upgrade("crowded", OPEN + "--set antiAffinity=preferred"));
+    }
+
+    @Test
+    void theConsoleOfASecuredClusterAlwaysHasTls() {
+        String ingress = "--set console.ingress.enabled=true,console.ingress.host=a.test ";
+        assertThat(renderAll("console", SECURED + ingress).get(1).at("/spec/tls"))
+                .hasToString("[{\"hosts\":[\"a.test\"]}]");
+    }
+
+    @Test
     void featuresCanBeAddedAndRemoved() {
         shell.run("helm install features chart " + OPEN);
         JsonNode before = installed("features").path("spec");
-        shell.run(upgrade("features", EVERYTHING + "--set updateStrategy.type=OnDelete,storage.size=102400Mi"));
+        shell.run(upgrade(
+                "features", EVERYTHING + "--set security=off,updateStrategy.type=OnDelete,storage.size=102400Mi"));
         shell.run(upgrade("features", OPEN));
         assertThat(installed("features").path("spec")).isEqualTo(before);
     }
@@ -157,6 +190,9 @@ final class ChartIT {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             tls.secret=                                    | millrace cert create --kubernetes millrace-tls
+            tls.secret= --is-upgrade                       | Set security=off
+            heap=,"settings.cluster\\.join-only=true"       | cluster.join-only no longer exists
+            extraEnv[0].name=MILLRACE_CLUSTER_JOIN_ONLY    | cluster.join-only no longer exists
             tls.secret=,security=on --is-upgrade           | security=on requires broker certificates
             tls.secret=,security=off,admin.secret=a        | admin.secret requires
             tls.secret=,security=off,tls.clients.secret=a  | tls.clients requires

@@ -59,6 +59,7 @@ final class ChartRelease {
             image: {repository: localhost/millrace, pullPolicy: Never}
             resources: {requests: {cpu: 200m, memory: 512Mi}}
             minReadySeconds: 2
+            antiAffinity: preferred
             settings: {storage.shards: 1, cluster.balance-delay: 10s, cluster.balance-disk-percent: 100}
             """;
 

@@ -23,9 +23,11 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
 import java.util.OptionalLong;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
@@ -37,7 +39,10 @@ import java.util.function.Predicate;
  * garbage collection finds what a crash left behind.
  *
  * <p>A request fails when the file system makes no progress. Its pending system call may still take effect, but it then
- * changes no object. Reads and listings write nothing, so they work on a read-only mount.
+ * changes no object. Reads and listings write no object, so they work on a read-only mount.
+ *
+ * <p>The first put or listing in a folder of the root, which is a repository, closes that folder to users outside its owner
+ * and group. The root belongs to the operator, and stays unchanged.
  */
 public final class DirectoryStore implements ObjectStore {
     /** The JDK copies heap bytes through a direct buffer of the size of the call, which the thread then keeps. */
@@ -53,6 +58,9 @@ public final class DirectoryStore implements ObjectStore {
 
     /** Numbers the temporary files. It starts at random, because other processes write here too. */
     private final AtomicLong writes;
+
+    /** The folders of the root whose permissions were checked, and whether other users may still have access. */
+    private final Map<Path, Boolean> isOpen = new ConcurrentHashMap<>();
 
     private interface Steps<T> {
         T run(FileRequest request) throws IOException;
@@ -76,6 +84,7 @@ public final class DirectoryStore implements ObjectStore {
             try {
                 if (!folder.equals(root)) {
                     createFolder(folder, request);
+                    closeRepository(folder);
                 }
                 replace(file, request);
                 Directories.force(folder);
@@ -95,6 +104,20 @@ public final class DirectoryStore implements ObjectStore {
         }
         request.nextStep();
         Directories.force(folder.resolveSibling(""));
+    }
+
+    /** Closes the folder of the root that contains this one. A folder of another user stays usable. */
+    private void closeRepository(Path folder) {
+        Path repository = root.resolve(root.relativize(folder).getName(0));
+        if (!isOpen.getOrDefault(repository, true) || !Files.isDirectory(repository)) {
+            return;
+        }
+        try {
+            Directories.closeToOthers(repository);
+            isOpen.put(repository, false);
+        } catch (IOException e) {
+            isOpen.put(repository, true);
+        }
     }
 
     private void replace(Path file, FileRequest request) throws IOException {
@@ -185,6 +208,7 @@ public final class DirectoryStore implements ObjectStore {
     }
 
     private List<Entry> page(String folder, String after, FileRequest request) throws IOException {
+        closeRepository(file(folder));
         List<Entry> entries = new ArrayList<>();
         String last = after;
         while (true) {
@@ -253,7 +277,12 @@ public final class DirectoryStore implements ObjectStore {
 
     @Override
     public List<String> warnings() {
-        return List.of();
+        return isOpen.entrySet().stream()
+                .filter(Map.Entry::getValue)
+                .map(open -> "Other users can read the backups in " + open.getKey()
+                        + ", and the broker cannot change that. Run: chmod o= " + open.getKey())
+                .sorted()
+                .toList();
     }
 
     @Override

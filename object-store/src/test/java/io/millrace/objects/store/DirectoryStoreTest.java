@@ -62,6 +62,25 @@ class DirectoryStoreTest extends ObjectStoreContract {
     }
 
     @Test
+    void closesNewAndExistingRepositoriesToOthersButNotTheRoot() throws IOException {
+        Files.setAttribute(root, "unix:mode", 0755);
+        Files.setAttribute(Files.createDirectory(root.resolve("old")), "unix:mode", 02775);
+        Files.setAttribute(Files.createDirectory(root.resolve("foreign")), "unix:mode", 0755);
+
+        store().put("new/description", text("x"));
+        assertThat(store().page("old/points", "")).isEmpty();
+
+        assertThat(mode("new") & 07).isZero();
+        assertThat(mode("old")).isEqualTo(02770);
+        assertThat(mode("foreign")).isEqualTo(0755);
+        assertThat(mode("")).isEqualTo(0755);
+    }
+
+    private int mode(String folder) throws IOException {
+        return (int) Files.getAttribute(root.resolve(folder), "unix:mode") & 07777;
+    }
+
+    @Test
     void givesObjectsThePermissionsOfOtherNewFiles() throws IOException {
         store().put("a/object", text("x"));
         plant("a/file");

@@ -1,13 +1,12 @@
 package io.millrace.broker.host;
 
+import io.millrace.common.Directories;
 import java.io.IOException;
-import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -22,8 +21,6 @@ import org.slf4j.LoggerFactory;
 public final class DirectoryAccess {
     private static final Logger LOG = LoggerFactory.getLogger(DirectoryAccess.class);
     private static final Set<PosixFilePermission> OWNER_ONLY = PosixFilePermissions.fromString("rwx------");
-    private static final Set<PosixFilePermission> OTHERS = EnumSet.of(
-            PosixFilePermission.OTHERS_READ, PosixFilePermission.OTHERS_WRITE, PosixFilePermission.OTHERS_EXECUTE);
 
     private DirectoryAccess() {}
 
@@ -33,16 +30,9 @@ public final class DirectoryAccess {
      */
     public static void narrow(Path root) {
         try {
-            if (!isSupported(root)) {
-                return;
-            }
-            create(root);
-            if (!isOwn(root)) {
-                return;
-            }
-            Set<PosixFilePermission> permissions = Files.getPosixFilePermissions(root);
-            if (permissions.removeAll(OTHERS)) {
-                Files.setPosixFilePermissions(root, permissions);
+            Directories.createPrivate(root);
+            if (isSupported(root) && isOwn(root)) {
+                Directories.closeToOthers(root);
             }
         } catch (IOException e) {
             LOG.debug("Cannot restrict the permissions of {}; leaving them unchanged", root, e);
@@ -51,18 +41,6 @@ public final class DirectoryAccess {
 
     private static boolean isSupported(Path root) {
         return root.getFileSystem().supportedFileAttributeViews().contains("unix");
-    }
-
-    private static void create(Path root) throws IOException {
-        Path parent = root.getParent();
-        if (parent != null) {
-            Files.createDirectories(parent);
-        }
-        try {
-            Files.createDirectory(root, PosixFilePermissions.asFileAttribute(OWNER_ONLY));
-        } catch (FileAlreadyExistsException e) {
-            LOG.debug("{} already exists", root);
-        }
     }
 
     /** Runs once the subdirectories exist, and restricts them to the owner. */

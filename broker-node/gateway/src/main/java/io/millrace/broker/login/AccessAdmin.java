@@ -366,7 +366,9 @@ public final class AccessAdmin {
 
     private void putRules(Caller caller, Collection<Rule> rules) {
         for (Rule rule : rules) {
-            String fault = rule.fault();
+            boolean userExists = rule.subject().startsWith("user:")
+                    && image().users().containsKey(rule.subject().substring("user:".length()));
+            String fault = rule.fault(userExists, namesQueueOrExchange(rule));
             if (fault != null) {
                 throw invalid("rules", fault);
             }
@@ -375,6 +377,14 @@ public final class AccessAdmin {
             checkShares(rules);
         }
         metadata.access().putRules(rules);
+    }
+
+    private boolean namesQueueOrExchange(Rule rule) {
+        return switch (rule.kind()) {
+            case QUEUE -> metadata.image().queueTopic(rule.namespace().qualify(rule.name())) != null;
+            case TOPIC -> metadata.image().exchanges(rule.namespace()).get(rule.name()) != null;
+            default -> false;
+        };
     }
 
     /** Keeps those who manage the rules of one namespace from using up the rules of the cluster. */

@@ -3,6 +3,7 @@ package io.millrace.broker.access;
 import com.google.common.base.Ascii;
 import com.google.common.net.InetAddresses;
 import io.millrace.broker.name.Namespace;
+import io.millrace.text.RuleNames;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.Locale;
@@ -74,10 +75,24 @@ public record Rule(
         return new Rule(effect, subject, other, namespace, kind, name, isPrefix, operation);
     }
 
-    /** Returns why such a rule must not be added; null: it may. */
+    /** Returns why such a rule must not be added, unless it names an existing user, queue or exchange; null: it may. */
     public @Nullable String fault() {
+        return fault(false, false);
+    }
+
+    /**
+     * Returns why such a rule must not be added; null: it may.
+     *
+     * @param userExists whether there is a user with exactly the name in the subject
+     * @param resourceExists whether there is a queue or an exchange with exactly the name of the rule
+     */
+    public @Nullable String fault(boolean userExists, boolean resourceExists) {
         String client = RuleMarker.unmarked(this).address;
-        return client.equals(ANY) || InetAddresses.isInetAddress(client) ? formatFault() : addressFault();
+        String fault = client.equals(ANY) || InetAddresses.isInetAddress(client) ? formatFault() : addressFault();
+        if (fault == null) {
+            fault = RuleNames.subjectFault(subject, userExists);
+        }
+        return fault == null ? RuleNames.resourceFault(name, kind == Resource.Kind.TOPIC, resourceExists) : fault;
     }
 
     private String addressFault() {

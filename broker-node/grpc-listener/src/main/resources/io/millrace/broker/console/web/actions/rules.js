@@ -22,8 +22,14 @@ export function ruleWords({ subject, operation, kind, name, prefix }) {
   ];
 }
 
+/**
+ * Quotes a name with a space at either end, which earlier releases accepted in rules.
+ * @param {string} name
+ */
+export const withVisibleSpaces = (name) => (name === name.trim() ? name : `"${name}"`);
+
 /** @param {Api.AccessRule} rule */
-export const ruleText = (rule) => `${rule.deny ? 'deny' : 'allow'} ${ruleWords(rule).join(' ')}${rule.address && ` from ${rule.address}`}`;
+export const ruleText = (rule) => `${rule.deny ? 'deny' : 'allow'} ${ruleWords(rule).map(withVisibleSpaces).join(' ')}${rule.address && ` from ${rule.address}`}`;
 
 /**
  * As on the command line, reading or writing a topic includes reading its settings.

@@ -1,5 +1,5 @@
 // Users, tokens, rules and namespaces, and the check of a permission.
-import { OPERATIONS, RESOURCE_KINDS, addRule, removeRule, ruleText, ruleWords } from '../actions/rules.js';
+import { OPERATIONS, RESOURCE_KINDS, addRule, removeRule, ruleText, ruleWords, withVisibleSpaces } from '../actions/rules.js';
 import { createNamespace, createToken, createUser, deleteNamespace, deleteUser, revokeToken } from '../actions/users.js';
 import { call } from '../api/client.js';
 import { command } from '../api/command.js';
@@ -88,14 +88,14 @@ function rulesTab(_, signal) {
         label: 'Rules',
         empty: 'No rules yet. Without one, only administrators have access.',
         columns: [
-          { name: 'User', value: (rule) => ruleWords(rule)[0], style: 'title' },
+          { name: 'User', value: (rule) => withVisibleSpaces(ruleWords(rule)[0]), style: 'title' },
           {
             name: 'Decision',
             value: (rule) => Number(rule.deny),
             cell: (rule) => (rule.deny ? badge('deny', 'bad') : badge('allow', 'good')),
           },
           { name: 'Operation', value: (rule) => ruleWords(rule)[1] },
-          { name: 'Resource', value: (rule) => ruleWords(rule).slice(2).join(' ') },
+          { name: 'Resource', value: (rule) => ruleWords(rule).slice(2).map(withVisibleSpaces).join(' ') },
           { name: 'Namespace', value: (rule) => (/CLUSTER|NAMESPACE/.test(rule.kind) ? '' : rule.namespace || session.namespace) },
           { name: 'From', value: (rule) => rule.address },
           actions((rule) => button(removeRule(rule))),
