@@ -6,7 +6,7 @@ import java.util.List;
 
 /** Lists, links, rewrites and deletes the segment files of a {@link ShardLog}. Thread safe. */
 public interface SegmentMaintenance {
-    /** Returns the segment files, ordered by number. */
+    /** Returns the segment files, ordered by number. Frames that are not flushed yet count as part of their files. */
     List<SegmentInfo> segments();
 
     /**

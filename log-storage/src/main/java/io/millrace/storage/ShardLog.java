@@ -26,6 +26,9 @@ public interface ShardLog extends FrameLog, SegmentMaintenance, AutoCloseable {
         return file >= FIRST_MOVED_FILE;
     }
 
+    /** As {@link #flush}, but another thread does the I/O, so the caller may be interrupted. It still waits. */
+    void flushUninterruptibly();
+
     /** Closes the files without sealing or flushing. Unflushed frames are lost, as in a crash. */
     @Override
     void close();

@@ -79,6 +79,12 @@ public final class DeadBytes {
         return carriedOut;
     }
 
+    /** Returns the entry of the last order; -1: there has been none. */
+    public long ordered() {
+        Order given = order;
+        return given == null ? -1 : given.raftIndex();
+    }
+
     /** Returns the number of orders since the start of this process. */
     long orders() {
         return orders.get();

@@ -32,7 +32,7 @@ final class LastFlush {
             start = header.flushStart();
         }
         if (start < applied) {
-            return; // A frame is applied only after its flush is durable.
+            return; // The stored index refers to a frame only after its flush is durable.
         }
         long size = scanner.size();
         int limit = FileOps.aligned((int) Math.min(end, size));

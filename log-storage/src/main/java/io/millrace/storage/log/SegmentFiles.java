@@ -5,6 +5,7 @@ import static io.millrace.storage.StorageException.Kind.CORRUPT;
 import static io.millrace.storage.StorageException.Kind.GONE;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.millrace.storage.Extent;
 import io.millrace.storage.SegmentMaintenance.SegmentInfo;
 import io.millrace.storage.ShardLog;
 import io.millrace.storage.StorageException;
@@ -17,6 +18,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
@@ -100,14 +102,33 @@ final class SegmentFiles implements AutoCloseable {
         return ShardLog.isMoved(file) ? !moving.contains(file) : file < sealedBelow;
     }
 
-    /** Returns the files on disk, ordered by number. */
-    List<SegmentInfo> infos() {
+    /**
+     * Returns the files, ordered by number.
+     *
+     * @param unflushed the lengths of the files whose end, or whole content, was only in the tail before this call
+     */
+    List<SegmentInfo> infos(Map<Integer, Integer> unflushed) {
         synchronized (lock) {
-            List<SegmentInfo> infos = new ArrayList<>(bytes.size());
-            for (var entry : bytes.entrySet()) {
+            NavigableMap<Integer, Integer> lengths = new TreeMap<>(bytes);
+            for (var entry : unflushed.entrySet()) {
+                if (!isSealed(entry.getKey())) {
+                    lengths.merge(entry.getKey(), entry.getValue(), Math::max);
+                }
+            }
+            List<SegmentInfo> infos = new ArrayList<>(lengths.size());
+            for (var entry : lengths.entrySet()) {
                 infos.add(new SegmentInfo(entry.getKey(), entry.getValue(), isSealed(entry.getKey())));
             }
             return infos;
+        }
+    }
+
+    /** Returns whether an extent reaches beyond the durable bytes of a file that is still being written. */
+    boolean isUnflushed(Extent extent) {
+        synchronized (lock) {
+            return !ShardLog.isMoved(extent.file())
+                    && !isSealed(extent.file())
+                    && extent.position() + extent.length() > bytes.getOrDefault(extent.file(), 0);
         }
     }
 

@@ -11,7 +11,9 @@ import io.millrace.storage.file.FileOps;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -176,6 +178,19 @@ final class Tail {
                 piece.chunk().flushed = piece.to();
             }
             evict(residentChunks);
+        }
+    }
+
+    /** Returns the length of each file that has bytes which are not durable yet, including those bytes. */
+    Map<Integer, Integer> unflushedFiles() {
+        synchronized (lock) {
+            Map<Integer, Integer> lengths = new HashMap<>();
+            for (Chunk chunk : chunks) {
+                if (chunk.flushed < chunk.filled) {
+                    lengths.put(chunk.file, chunk.base + chunk.filled);
+                }
+            }
+            return lengths;
         }
     }
 

@@ -28,7 +28,8 @@ public final class MemoryPartitionIndex implements PartitionIndex {
     // Guarded by lock. Only the writing thread changes the rows, so it reads them without the lock.
     private final MemoryRows committed;
     private final Set<MemoryView> views = new HashSet<>(); // guarded by lock
-    private MemoryRows flushed; // guarded by lock; immutable
+    private volatile MemoryRows flushed; // immutable
+    private volatile Runnable logFlush = () -> {};
     private volatile AppliedMark applied;
     private volatile AppliedMark durable;
     private final AtomicLong commits = new AtomicLong();
@@ -124,16 +125,28 @@ public final class MemoryPartitionIndex implements PartitionIndex {
     }
 
     @Override
-    public void flush() {
+    public void flushAfter(Runnable flush) {
+        logFlush = flush;
+    }
+
+    @Override
+    public synchronized void flush() {
+        MemoryRows rows;
+        AppliedMark mark;
+        long count;
         lock.lock();
         try {
             checkOpen();
-            flushed = committed.copy();
-            durable = applied;
-            durableCommits = commits.get();
+            rows = committed.copy();
+            mark = applied;
+            count = commits.get();
         } finally {
             lock.unlock();
         }
+        logFlush.run();
+        flushed = rows;
+        durable = mark;
+        durableCommits = count;
     }
 
     @Override

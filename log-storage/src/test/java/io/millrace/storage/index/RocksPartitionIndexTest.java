@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.millrace.storage.AppliedMark;
 import io.millrace.storage.FailStop;
 import io.millrace.storage.Family;
+import io.millrace.storage.LogPosition;
 import io.millrace.storage.PartitionIndex;
 import io.millrace.storage.StorageException;
 import io.millrace.testing.FullStage;
@@ -16,8 +17,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
@@ -30,6 +33,8 @@ class RocksPartitionIndexTest extends PartitionIndexContract {
     private static final FailStop NO_FAILURE = (what, cause) -> {
         throw new AssertionError(what, cause);
     };
+
+    private static final IndexConfig SMALL_BUFFERS = new IndexConfig(512 << 10, 16, 2);
 
     private static IndexMemory memory;
 
@@ -49,6 +54,57 @@ class RocksPartitionIndexTest extends PartitionIndexContract {
     @Override
     PartitionIndex create() {
         return PartitionIndexes.open(directory.resolve("index"), IndexConfig.DEFAULT, memory, NO_FAILURE);
+    }
+
+    @Test
+    void flushesTheLogBeforeItFlushesByItself() {
+        Path place = directory.resolve("small");
+        List<Long> storedAtLogFlush = new CopyOnWriteArrayList<>();
+        try (PartitionIndex index = PartitionIndexes.open(place, SMALL_BUFFERS, memory, NO_FAILURE)) {
+            index.flushAfter(() -> storedAtLogFlush.add(storedIndex(place)));
+
+            overfillTheWriteBuffer(index);
+
+            await().until(() -> storedAtLogFlush.size() == 1);
+            assertThat(storedAtLogFlush).containsExactly(-1L);
+            index.flush();
+            assertThat(storedIndex(place)).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void storesNothingIfTheFlushOfTheLogFails() {
+        Path place = directory.resolve("small");
+        AtomicBoolean hasFailed = new AtomicBoolean();
+        try (PartitionIndex index = PartitionIndexes.open(place, SMALL_BUFFERS, memory, (what, cause) -> {})) {
+            index.flushAfter(() -> {
+                if (!hasFailed.getAndSet(true)) {
+                    throw new StorageException(StorageException.Kind.IO, "the log has failed");
+                }
+            });
+
+            overfillTheWriteBuffer(index);
+
+            await().untilTrue(hasFailed);
+            assertThatThrownBy(index::flush).isInstanceOf(StorageException.class);
+        }
+        assertThat(storedIndex(place)).isEqualTo(-1);
+    }
+
+    /** The second commit finds the buffer full. */
+    private static void overfillTheWriteBuffer(PartitionIndex index) {
+        for (int entry = 0; entry < 2; entry++) {
+            try (PartitionIndex.Transaction rows = index.begin()) {
+                rows.put(Family.EXTENTS, new byte[] {1}, new byte[entry == 0 ? 1 << 20 : 1]);
+                rows.commit(new AppliedMark(1, entry, LogPosition.START));
+            }
+        }
+    }
+
+    private static long storedIndex(Path place) {
+        try (PartitionIndex.View view = PartitionIndexes.inspect(place)) {
+            return view.applied().raftIndex();
+        }
     }
 
     /** RocksDB writes its settings to its own log. */

@@ -3,6 +3,7 @@ package io.millrace.replication;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 
 /**
  * A replicated log that drives one {@link ReplicatedMachine}. Each entry has a small body, replicated by Raft, and a
@@ -35,7 +36,27 @@ public interface ReplicatedLog<R> extends AutoCloseable {
      */
     long payloadFloor();
 
-    /** Returns the size of the padding entries that the leader should propose, so that the payload floor can rise. */
+    /**
+     * Puts small payloads inside their entries while the condition holds, so that they need no fsync of their own.
+     *
+     * @param isAllowed whether every broker can read such entries; must not block
+     */
+    default void inlineWhile(BooleanSupplier isAllowed) {}
+
+    /**
+     * Makes the inline payloads up to this index leave the log soon. That takes {@linkplain #missingPaddingBytes padding}
+     * and {@linkplain #checkpointed checkpoints}. Returns whether they have left the disk for good.
+     */
+    default boolean purgeInline(long raftIndex) {
+        return true;
+    }
+
+    /** Returns whether the log has inline payloads that a checkpoint should purge, because they are old. */
+    default boolean hasOldInline() {
+        return false;
+    }
+
+    /** Returns the size of the padding entries that the leader should propose, so that the log can be purged in time. */
     default long missingPaddingBytes() {
         return 0;
     }

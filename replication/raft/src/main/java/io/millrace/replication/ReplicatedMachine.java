@@ -42,6 +42,11 @@ public interface ReplicatedMachine<R> {
     @Nullable
     Extent payload(long term, long raftIndex);
 
+    /** Returns whether entries of this machine can have payloads. */
+    default boolean hasPayloads() {
+        return true;
+    }
+
     /** The stored payload of an entry could not be served intact to another replica. Any thread; must not block. */
     default void onDamagedPayload(long raftIndex) {}
 

@@ -9,6 +9,7 @@ import io.millrace.replication.ratis.RatisHost;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
+import io.millrace.storage.StorageException;
 import io.millrace.storage.file.FaultyFileOps;
 import io.millrace.storage.index.MemoryPartitionIndex;
 import io.millrace.storage.log.LogConfig;
@@ -34,6 +35,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -174,6 +176,9 @@ class PowerCutTest {
                     RatisConfig.alone(CLUSTER, 1, 1, System::nanoTime),
                     List.of(new RaftGroupSpec<>(1, 0, raft, log, shard.machine(), List.of())),
                     (what, cause) -> {});
+            // Inline and separate payloads alternate.
+            AtomicInteger proposals = new AtomicInteger();
+            host.log(1).inlineWhile(() -> proposals.incrementAndGet() % 3 > 0);
             shard.start(host.log(1));
             await().atMost(Duration.ofSeconds(30))
                     .pollInterval(Duration.ofMillis(2))
@@ -193,7 +198,8 @@ class PowerCutTest {
         }
 
         void checkpoint() {
-            shard.files().checkpoint();
+            // The disk may hang meanwhile.
+            var unused = CompletableFuture.runAsync(shard.files()::checkpoint, task -> new Thread(task).start());
         }
 
         List<String> values() {
@@ -217,7 +223,11 @@ class PowerCutTest {
 
         /** Its disk is gone already: whatever it still does, nobody hears of it. */
         void abandon() {
-            shard.close();
+            try {
+                shard.close();
+            } catch (StorageException e) {
+                // The flush of the index needs the disk.
+            }
             host.close();
             log.close();
         }

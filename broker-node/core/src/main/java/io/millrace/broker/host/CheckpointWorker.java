@@ -22,6 +22,7 @@ final class CheckpointWorker {
         long moved = stats.movedFiles();
         boolean hasChanged = applied != checkpointedIndex
                 || moved != movedFiles
+                || shard.files().hasOldInline()
                 || shard.files().isCopied(); // what is kept for a copy must be deleted after it
         if (hasChanged || remaining > 0) {
             int deleted = shard.files().checkpoint();

@@ -46,6 +46,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.IntUnaryOperator;
@@ -87,6 +88,7 @@ public final class OpenShards implements AutoCloseable {
      *
      * @param tailBytes of each data replica, by the number of those that are open
      * @param retention of each topic: must not block
+     * @param mayInline whether the formats allow payloads inside Raft entries: must not block
      * @param opening is notified of the progress of the first opening
      */
     public record Settings(
@@ -101,6 +103,7 @@ public final class OpenShards implements AutoCloseable {
             FailStop failStop,
             Function<UUID, Retention> retention,
             Function<UUID, WorkQueues> workQueues,
+            BooleanSupplier mayInline,
             BlockSource blocks,
             IntFunction<ShardListener> listeners,
             Opening opening) {}

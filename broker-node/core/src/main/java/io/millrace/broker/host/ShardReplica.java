@@ -162,6 +162,7 @@ final class ShardReplica implements AutoCloseable {
      */
     void start(RatisHost host, String self) {
         if (machine == null) {
+            host.log(id).inlineWhile(settings.mayInline());
             data().start(host.log(id));
         } else {
             metadata = new MetadataReplica(host.log(id), machine, index, settings.time(), settings.metadataTimeout());

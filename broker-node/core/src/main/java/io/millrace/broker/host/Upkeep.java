@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * <li>Every second each shard log is checked for a write or force that hangs, which stops the node in the end.
  * <li>Every {@link #CHECKPOINT_EVERY} each shard that has changed is checkpointed. Its index is made durable, so that a
  * start replays little. Its Raft log is purged, and segment files without a live byte are deleted.
- * <li>Every second the leader pads a Raft log whose entries have large payloads, so that it can be purged in time.
+ * <li>Every second the leader pads a Raft log whose entries have large payloads or old inline ones, so that it can be purged in time.
  * <li>Every few seconds it searches for segment files that are mostly dead, or in which the records of partitions are
  * scattered. It moves the live extents out of them.
  * <li>A shard in which records were erased is checkpointed every second, until their bytes have left the disk.

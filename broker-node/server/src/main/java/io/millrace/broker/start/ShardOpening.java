@@ -9,6 +9,7 @@ import io.millrace.broker.lifecycle.Changes;
 import io.millrace.broker.member.DiskStalls;
 import io.millrace.broker.member.OwnReplicas;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.TopicRetention;
 import io.millrace.broker.metadata.replica.MetadataMachine;
@@ -125,6 +126,7 @@ final class ShardOpening {
                 environment.failStop(),
                 this::retention,
                 topic -> TopicRetention.workQueues(host.view().image(), topic),
+                () -> host.view().image().has(Formats.Capability.INLINE_PAYLOADS),
                 blocks,
                 this::listener,
                 host.opening());

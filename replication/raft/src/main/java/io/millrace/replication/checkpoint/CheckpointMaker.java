@@ -1,6 +1,5 @@
 package io.millrace.replication.checkpoint;
 
-import io.millrace.common.Threads;
 import io.millrace.storage.AppliedMark;
 import io.millrace.storage.PartitionIndex;
 import io.millrace.storage.SegmentMaintenance.SegmentInfo;
@@ -19,8 +18,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.regex.Pattern;
 
 /**
@@ -58,7 +55,7 @@ public record CheckpointMaker(int shard, String source, ShardLog log, PartitionI
         try {
             fileOps.createDirectories(paths.log());
             AppliedMark mark = index.checkpoint(paths.index());
-            flush();
+            log.flushUninterruptibly(); // a stopping broker interrupts this thread
             List<CheckpointFile> files = indexFiles(paths.index());
             files.addAll(linkSegments(paths, mark, floor));
             return new CheckpointManifest(shard, source, mark, files);
@@ -71,19 +68,6 @@ public record CheckpointMaker(int shard, String source, ShardLog log, PartitionI
     private boolean missesRecords() {
         try (PartitionIndex.View rows = index.view()) {
             return ExtentRows.anyCutOff(rows, log.segments());
-        }
-    }
-
-    /** Flushes the log on another thread, because a stopping broker interrupts this one. */
-    private void flush() {
-        try {
-            CompletableFuture.runAsync(
-                            log::flush,
-                            task -> Threads.daemon("shard-" + shard + "-fsync", task)
-                                    .start())
-                    .join();
-        } catch (CompletionException e) {
-            throw e.getCause() instanceof StorageException known ? known : e;
         }
     }
 

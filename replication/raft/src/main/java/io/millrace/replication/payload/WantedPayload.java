@@ -40,6 +40,9 @@ final class WantedPayload {
 
     boolean pulling;
 
+    /** Whether the payload came inside its entry, and waits only for earlier ones. */
+    boolean isInline;
+
     private final boolean isPushed;
     private final long sinceNanos;
     private long nextTryNanos;

@@ -11,6 +11,7 @@ import io.millrace.replication.LogEnd;
 import io.millrace.replication.RaftVoter;
 import io.millrace.replication.ReplicaLag;
 import io.millrace.replication.ReplicatedLog;
+import io.millrace.replication.payload.InlineCopies;
 import io.millrace.replication.payload.PayloadExchange;
 import io.millrace.replication.ratis.recovery.ConfigurationFile;
 import io.millrace.replication.ratis.recovery.RaftDirectory;
@@ -185,6 +186,7 @@ public final class RatisHost implements AutoCloseable {
         RaftGroupId groupId = RaftDirectory.groupId(config.clusterId(), shard);
         Path root = group.directory().resolve(groupId.getUuid().toString());
         Path current = root.resolve("current");
+        InlineCopies copies = new InlineCopies(RatisSettings.SEGMENT_BYTES + RatisSettings.MAX_BODY_BYTES);
         try {
             // Ratis formats an empty directory, and finds its group by the directory's name.
             Files.createDirectories(root);
@@ -193,7 +195,11 @@ public final class RatisHost implements AutoCloseable {
                             name, current, group.shardLog(), group.machine().applied())
                     .run();
             new ConfigurationFile(current).repair(group.machine().applied().raftIndex(), config.isAlone());
+            copies.measured(new RaftDirectory(current).segments());
             if (recovered.last() >= 0) {
+                if (group.machine().hasPayloads()) {
+                    copies.recovered(recovered.last(), config.nanos().getAsLong());
+                }
                 log.info(
                         "{}: recovered the Raft log: {}; the index is at {}",
                         name,
@@ -208,6 +214,7 @@ public final class RatisHost implements AutoCloseable {
                 name,
                 groupId,
                 current,
+                copies,
                 config,
                 group,
                 port,

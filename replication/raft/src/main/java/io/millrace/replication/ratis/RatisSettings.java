@@ -1,5 +1,6 @@
 package io.millrace.replication.ratis;
 
+import io.millrace.replication.ratis.recovery.RaftLogRecovery;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.List;
@@ -12,7 +13,7 @@ import org.apache.ratis.util.TimeDuration;
 
 /** Every setting of Ratis 3.3.0 that differs from its default, with its reason. No other class sets any. */
 final class RatisSettings {
-    /** The maximum size of an entry's body. Bodies are headers; their payload is stored outside Raft. */
+    /** The maximum size of an entry's body. Bodies are headers, without their payload. */
     static final int MAX_BODY_BYTES = 128 << 10;
 
     /** The maximum size of a segment of the Raft log. */
@@ -59,7 +60,8 @@ final class RatisSettings {
         // A follower answers after it has the payloads of all entries of a request. It must do so before the request
         // times out.
         RaftServerConfigKeys.Log.Appender.setBufferElementLimit(properties, 64);
-        RaftServerConfigKeys.Log.setForceSyncNum(properties, 16);
+        // Recovery takes damage for a torn write only within so many of the last entries.
+        RaftServerConfigKeys.Log.setForceSyncNum(properties, RaftLogRecovery.MAX_FLUSH_ENTRIES);
         // Either setting would acknowledge entries that are not forced.
         RaftServerConfigKeys.Log.setAsyncFlushEnabled(properties, false);
         RaftServerConfigKeys.Log.setUnsafeFlushEnabled(properties, false);

@@ -7,6 +7,7 @@ import io.millrace.replication.payload.ShardPayloads;
 import io.millrace.replication.ratis.recovery.DirectoryForce;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -26,6 +27,7 @@ class ShardDataApiTest {
     private boolean failing;
     private boolean isLeader;
     private FileShardLog shardLog;
+    private ShardPayloads payloads;
     private ShardDataApi data;
 
     @BeforeEach
@@ -35,12 +37,14 @@ class ShardDataApiTest {
                 throw new IllegalStateException(call);
             }
         });
+        payloads = new ShardPayloads(0, shardLog, (term, index) -> null, System::nanoTime);
         data = new ShardDataApi(
                 "shard/0",
-                new ShardPayloads(0, shardLog, (term, index) -> null, System::nanoTime),
+                payloads,
                 null,
                 new DirectoryForce(directory),
                 new EntrySequence(),
+                entry -> {},
                 () -> isLeader,
                 (what, cause) -> failStops.add(what));
     }
@@ -70,6 +74,7 @@ class ShardDataApiTest {
 
     @Test
     void stopsTheNodeWhenAPayloadCannotBeForcedOrTruncated() {
+        payloads.append(1, 3, 0, List.of(ByteBuffer.allocate(1)), /* isInline= */ false);
         failing = true;
         assertStops(data.flush(3));
         assertStops(data.truncate(3));

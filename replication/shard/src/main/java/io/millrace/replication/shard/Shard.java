@@ -158,6 +158,7 @@ public final class Shard implements AutoCloseable {
         this.listener = listener;
         this.nanoTime = nanoTime;
         this.index = index;
+        index.flushAfter(shardLog::flushUninterruptibly);
         this.watchers = new Watchers(config.watchers());
         DeadFileCleaner cleaner = new DeadFileCleaner(shardLog, index);
         DeadBytes dead = new DeadBytes(shardLog, index);

@@ -21,6 +21,9 @@ public final class Formats {
      * up to {@link #OLDEST} are checked only where the metadata log is applied, because old entries must keep their results.
      */
     public enum Capability {
+        /** A Raft entry can contain its payload. */
+        INLINE_PAYLOADS(5),
+
         /** A trim names the work queues that count its messages as expired. */
         COUNTED_TRIMS(5),
 

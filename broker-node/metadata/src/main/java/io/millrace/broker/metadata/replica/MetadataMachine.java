@@ -125,6 +125,11 @@ public final class MetadataMachine implements ReplicatedMachine<MetadataMachine.
 
     /** Metadata entries have no payload. */
     @Override
+    public boolean hasPayloads() {
+        return false;
+    }
+
+    @Override
     public @Nullable Extent payload(long term, long raftIndex) {
         return null;
     }

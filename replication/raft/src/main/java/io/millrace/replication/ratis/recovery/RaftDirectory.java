@@ -3,6 +3,7 @@ package io.millrace.replication.ratis.recovery;
 import io.millrace.common.Directories;
 import io.millrace.replication.RaftVoter;
 import io.millrace.replication.checkpoint.RaftFiles;
+import io.millrace.replication.payload.InlineCopies.Segment;
 import io.millrace.replication.ratis.RaftGroupSpec;
 import io.millrace.replication.ratis.recovery.RaftLogFile.Entry;
 import io.millrace.replication.ratis.recovery.RaftLogFile.Name;
@@ -48,7 +49,7 @@ public final class RaftDirectory implements RaftFiles {
     }
 
     /** @param current directory of the segment files; it need not exist */
-    RaftDirectory(Path current) {
+    public RaftDirectory(Path current) {
         this.current = current;
     }
 
@@ -196,6 +197,26 @@ public final class RaftDirectory implements RaftFiles {
             }
         }
         return properties;
+    }
+
+    /** Returns the segment files in ascending order. The group may be running, and any thread may call this. */
+    public List<Segment> segments() throws IOException {
+        return names().stream()
+                .map(name -> new Segment(
+                        name.first(), name.last(), name.path().toFile().length()))
+                .toList();
+    }
+
+    /** Returns whether no file has an entry below this index, even after a power failure. As {@link #segments}. */
+    public boolean beginsAtOrAfter(long raftIndex) throws IOException {
+        // A listing can miss a file that is renamed meanwhile, but each segment is renamed only when it is closed.
+        for (int listing = 0; listing < 2; listing++) {
+            if (names().stream().anyMatch(name -> name.first() < raftIndex)) {
+                return false;
+            }
+        }
+        Directories.force(current);
+        return true;
     }
 
     List<Name> names() throws IOException {

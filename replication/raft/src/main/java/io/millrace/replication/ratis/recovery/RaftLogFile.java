@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +32,10 @@ record RaftLogFile(Path path, long first, long last, List<Entry> entries, ByteBu
     private static final Pattern OPEN = Pattern.compile("log_inprogress_(\\d+)");
     private static final byte[] MAGIC = {'R', 'a', 'f', 't', 'L', 'o', 'g', '1'};
     private static final int CRC_BYTES = 4;
+    private static final int SECTOR_BYTES = 512;
+
+    /** The length, the term, the index and the checksum. */
+    private static final int MIN_ENTRY_BYTES = 9;
 
     /** First byte of every entry's protobuf if its term is above 0: field 1 (term), varint. */
     private static final byte TERM_TAG = 0x08;
@@ -39,11 +44,11 @@ record RaftLogFile(Path path, long first, long last, List<Entry> entries, ByteBu
     enum Damage {
         /** Zeros, or nothing. */
         NONE,
-        /** Bytes that are not an entry, without a valid entry after them. A crash during a write leaves this state. */
+        /** Bytes that are not an entry, and that a crash during the last flush can have left. */
         TORN,
         /**
          * The file was damaged after it was written. Either the file header is invalid, or bytes that are not an entry
-         * precede a valid one.
+         * precede a valid one, and either lack a sector of zeros or precede a later flush.
          */
         DAMAGED
     }
@@ -118,7 +123,7 @@ record RaftLogFile(Path path, long first, long last, List<Entry> entries, ByteBu
                 entries,
                 bytes.slice(0, position),
                 contents.length,
-                damage(bytes, position));
+                damage(bytes, position, name.first() + entries.size(), entries));
     }
 
     /** Returns the number of valid bytes of the file header. */
@@ -130,24 +135,72 @@ record RaftLogFile(Path path, long first, long last, List<Entry> entries, ByteBu
         return same;
     }
 
-    private static Damage damage(ByteBuffer bytes, int from) {
-        int position = from;
-        while (position < bytes.limit() && bytes.get(position) == 0) {
-            position++;
-        }
-        if (position == bytes.limit()) {
+    private static Damage damage(ByteBuffer bytes, int from, long next, List<Entry> valid) {
+        if (isBlank(bytes, from, bytes.limit())) {
             return Damage.NONE;
         }
         if (from < MAGIC.length) {
             return Damage.DAMAGED;
         }
-        // No valid entry follows a torn one. The check of the tag avoids most of the checksums.
-        for (int i = from; i < bytes.limit() - 1; i++) {
-            if (entryAt(bytes, i) != null) {
-                return Damage.DAMAGED;
+        List<Entry> later = laterEntries(bytes, from, next, valid);
+        if (later.isEmpty()) {
+            return Damage.TORN;
+        }
+        // The sectors of a flush reach the disk in any order, and Ratis has filled the file with zeros before.
+        boolean isOneFlush = later.get(later.size() - 1).proto().getIndex() < next + RaftLogRecovery.MAX_FLUSH_ENTRIES;
+        return isOneFlush && hasBlankSector(bytes, from, later.get(0).position()) ? Damage.TORN : Damage.DAMAGED;
+    }
+
+    /**
+     * Returns the entries after invalid bytes. A record in an inline payload can look like an entry. But a segment has one
+     * term, whose proposals have the same random client ID, and no client knows that ID.
+     */
+    private static List<Entry> laterEntries(ByteBuffer bytes, int from, long next, List<Entry> valid) {
+        ByteString proposer = proposer(valid);
+        List<Entry> later = new ArrayList<>();
+        for (int at = from; at < bytes.limit(); at++) {
+            LogEntryProto entry = entryAt(bytes, at);
+            if (entry != null
+                    && entry.getIndex() >= next
+                    && entry.getIndex() <= next + (at - from) / MIN_ENTRY_BYTES
+                    && (proposer.isEmpty() || proposer.equals(clientId(entry)))) {
+                later.add(new Entry(entry, at));
+                at = bytes.position() - 1;
             }
         }
-        return Damage.TORN;
+        return later;
+    }
+
+    /** Returns an empty ID if none of the entries is a proposal. */
+    private static ByteString proposer(List<Entry> entries) {
+        return entries.stream()
+                .map(entry -> clientId(entry.proto()))
+                .filter(id -> !id.isEmpty())
+                .findFirst()
+                .orElse(ByteString.EMPTY);
+    }
+
+    private static ByteString clientId(LogEntryProto entry) {
+        return entry.getStateMachineLogEntry().getClientId();
+    }
+
+    /** Returns whether a sector that ends in this range has only zeros in it. */
+    private static boolean hasBlankSector(ByteBuffer bytes, int from, int to) {
+        for (int end = (from / SECTOR_BYTES + 1) * SECTOR_BYTES; end <= to; end += SECTOR_BYTES) {
+            if (isBlank(bytes, Math.max(from, end - SECTOR_BYTES), end)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static boolean isBlank(ByteBuffer bytes, int from, int to) {
+        for (int at = from; at < to; at++) {
+            if (bytes.get(at) != 0) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** Returns the valid entry at a position, and moves the buffer's position after it; else returns null. */

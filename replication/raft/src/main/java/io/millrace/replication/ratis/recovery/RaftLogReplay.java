@@ -12,13 +12,14 @@ import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 
 /**
- * Applies the log of a closed Raft group to its state machine, without Ratis and without changing the log. It applies all
+ * Applies the log of a closed Raft group to its state machine, without Ratis and without changing that log. It applies all
  * entries, whether or not they are committed, and ends before the first one that is unreadable or lacks its payload. Used
  * once, by one thread.
  */
 public final class RaftLogReplay {
     private final RaftDirectory directory;
     private final FrameLog shardLog;
+    private final UnappliedFrames frames;
     private final ReplicatedMachine<?> machine;
     private LogEntryProto configuration = LogEntryProto.getDefaultInstance();
     private String damage = "";
@@ -34,6 +35,7 @@ public final class RaftLogReplay {
     public RaftLogReplay(RaftDirectory directory, FrameLog shardLog, ReplicatedMachine<?> machine) {
         this.directory = directory;
         this.shardLog = shardLog;
+        this.frames = new UnappliedFrames(shardLog);
         this.machine = machine;
     }
 
@@ -82,7 +84,10 @@ public final class RaftLogReplay {
                 configuration = entry;
             }
         }
-        if (file.damage() == RaftLogFile.Damage.DAMAGED || file.lastValid() < file.last()) {
+        // Applied entries were durable, so no crash has torn them.
+        boolean lacksApplied = file.damage() == RaftLogFile.Damage.TORN
+                && file.lastValid() < machine.applied().raftIndex();
+        if (file.damage() == RaftLogFile.Damage.DAMAGED || lacksApplied || file.lastValid() < file.last()) {
             damage = "the Raft log is corrupt after entry " + file.lastValid();
         }
         return true;
@@ -93,16 +98,15 @@ public final class RaftLogReplay {
             machine.passed(entry.getTerm(), entry.getIndex());
             return true;
         }
-        EntryEnvelope envelope = EntryEnvelope.decode(
-                entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer());
-        Frame frame = envelope.hasPayload() ? shardLog.find(entry.getTerm(), entry.getIndex()) : null;
-        if (envelope.hasPayload() && !RaftLogRecovery.fits(envelope, frame)) {
-            if (shardLog.damaged()) {
-                damage = "the payload of entry " + entry.getIndex() + " is missing or corrupt";
-            }
-            return false;
-        }
+        EntryEnvelope envelope = EntryEnvelope.of(entry);
         try {
+            Frame frame = envelope.hasPayload() ? frames.next(entry, envelope) : null;
+            if (envelope.hasPayload() && frame == null) {
+                if (shardLog.damaged()) {
+                    damage = "the payload of entry " + entry.getIndex() + " is missing or corrupt";
+                }
+                return false;
+            }
             var unused = machine.apply(
                     entry.getTerm(),
                     entry.getIndex(),

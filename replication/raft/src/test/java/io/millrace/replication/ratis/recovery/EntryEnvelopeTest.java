@@ -11,8 +11,12 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 
 class EntryEnvelopeTest {
@@ -25,8 +29,29 @@ class EntryEnvelopeTest {
         assertSame(EntryEnvelope.decode(ByteBuffer.wrap(HexFormat.of().parseHex(golden()))), GOLDEN);
     }
 
+    @Test
+    void writesTheGoldenBytesOfAnInlinePayload() throws IOException {
+        ByteBuffer payload = StandardCharsets.UTF_8.encode("123456789");
+        EntryEnvelope envelope = new EntryEnvelope(GOLDEN.term(), 9, true, 9, 0xe3069283, GOLDEN.body());
+        byte[] stored = HexFormat.of().parseHex(golden("entry-envelope-v5.hex"));
+        LogEntryProto entry = LogEntryProto.newBuilder()
+                .setStateMachineLogEntry(StateMachineLogEntryProto.newBuilder().setLogData(ByteString.copyFrom(stored)))
+                .build();
+
+        assertThat(envelope.encodeWith(List.of(payload.slice(0, 4), payload.slice(4, 5))))
+                .isEqualTo(stored);
+        assertThat(EntryEnvelope.isInline(entry)).isTrue();
+        assertSame(EntryEnvelope.of(entry), envelope);
+        assertThat(envelope.inlinePayload(entry)).isEqualTo(payload);
+        envelope.checkInlinePayload(entry);
+    }
+
     private static String golden() throws IOException {
-        try (InputStream in = EntryEnvelopeTest.class.getResourceAsStream("entry-envelope-v1.hex")) {
+        return golden("entry-envelope-v1.hex");
+    }
+
+    private static String golden(String name) throws IOException {
+        try (InputStream in = EntryEnvelopeTest.class.getResourceAsStream(name)) {
             byte[] all = Objects.requireNonNull(in, "golden file").readAllBytes();
             return new String(all, StandardCharsets.US_ASCII).strip();
         }
@@ -59,13 +84,15 @@ class EntryEnvelopeTest {
     @Test
     void refusesWhatANewerVersionWrote() {
         assertRefused(Kind.NEWER_FORMAT, 0, 2);
-        assertRefused(Kind.NEWER_FORMAT, 1, 3);
+        assertRefused(Kind.NEWER_FORMAT, 1, 5);
     }
 
     @Test
     void refusesWhatCannotBeAnEnvelope() {
         assertRefused(Kind.CORRUPT, 0, 0);
         assertRefused(Kind.CORRUPT, 1, 0); // a payload length without a payload
+        assertRefused(Kind.CORRUPT, 1, 2); // inline without a payload
+        assertRefused(Kind.CORRUPT, 1, 3); // an inline payload that is longer than the entry
         assertRefused(Kind.CORRUPT, 18, 0x80); // a negative payload length
         assertThatThrownBy(() -> EntryEnvelope.decode(ByteBuffer.wrap(GOLDEN.encode(), 0, 25)))
                 .isInstanceOfSatisfying(

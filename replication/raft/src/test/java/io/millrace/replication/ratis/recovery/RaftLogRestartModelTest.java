@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.replication.ratis.FileShardLog;
 import io.millrace.storage.AppliedMark;
-import io.millrace.storage.Checksums;
 import io.millrace.storage.LogPosition;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.file.FaultyFileOps;
@@ -101,7 +100,7 @@ class RaftLogRestartModelTest {
         }
     }
 
-    private byte[] nextEntry() throws IOException {
+    private byte[] nextEntry() {
         RaftPeerProto.Builder filler = RaftPeerProto.newBuilder().setAddress("x".repeat(random.nextInt(10_000)));
         LogEntryProto entry = LogEntryProto.newBuilder()
                 .setTerm(1)
@@ -109,12 +108,7 @@ class RaftLogRestartModelTest {
                 .setConfigurationEntry(RaftConfigurationProto.newBuilder().addPeers(filler))
                 .build();
         entries.add(entry);
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        entry.writeDelimitedTo(bytes);
-        bytes.writeBytes(ByteBuffer.allocate(Integer.BYTES)
-                .putInt(Checksums.crc32c(bytes.toByteArray()))
-                .array());
-        return bytes.toByteArray();
+        return SegmentBytes.of(entry);
     }
 
     private RaftLogFile openSegment() throws IOException {
