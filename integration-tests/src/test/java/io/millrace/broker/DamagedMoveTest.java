@@ -61,7 +61,10 @@ final class DamagedMoveTest {
             FirstSegment segment = FirstSegment.of(cluster, broker);
             await("broker " + broker + " has written the records")
                     .ignoreException(NoSuchFileException.class)
-                    .until(() -> segment.contains(VALUES.get(2)));
+                    .until(() -> {
+                        StoredRecords.flush(cluster.broker(broker));
+                        return segment.contains(VALUES.get(2));
+                    });
             segment.corrupt(VALUES.get(1));
         }
     }

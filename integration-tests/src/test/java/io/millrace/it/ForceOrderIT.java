@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -38,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Checks in the system calls of a broker that payload and header are both written and fsynced before their
- * acknowledgement is sent. The two fsyncs may run in any order. Records are sent one at a time, and each contains a
+ * acknowledgement is sent. The two fsyncs may run in any order, and an inline payload needs only one. Records are sent one at a time, and each contains a
  * marker by which it is found in sockets and files.
  */
 @FullStage
@@ -46,6 +47,12 @@ class ForceOrderIT {
     private static final String TOPIC = "forced";
     private static final List<String> MARKERS =
             IntStream.range(10, 40).mapToObj(number -> "marker-" + number).toList();
+    private static final List<String> INLINE_MARKERS =
+            IntStream.range(10, 40).mapToObj(number -> "inline-" + number).toList();
+
+    /** Too large for a Raft entry, but attached to its append request. */
+    private static final int RECORD_BYTES = 33 << 10;
+
     private static final String LARGE_MARKER = "marker-large";
     private static final int LARGE_BYTES = 200 << 10;
     private static final int TRACED = 3;
@@ -117,6 +124,10 @@ class ForceOrderIT {
                 overlaps += checkFsyncs(calls, marker, request.read(), reply) ? 1 : 0;
             }
             assertThat(overlaps).as("records whose fsyncs overlap").isGreaterThan(MARKERS.size() / 2);
+            checkInlineFsyncs(calls, request -> {
+                String answer = RAFT_ANSWER + raftCallId(request);
+                return write -> write.bytes().contains(answer);
+            });
             List<Path> raftLogs = DiskUse.files(cluster.data(TRACED), file -> isRaftLog(file.toString()));
             assertThat(raftLogs).isNotEmpty();
             for (Path file : raftLogs) {
@@ -165,13 +176,17 @@ class ForceOrderIT {
             Call acknowledgement = response(calls, arrivals.get(0), SystemCalls::carriesData);
             overlaps += checkFsyncs(calls, marker, arrivals.get(0).read(), acknowledgement) ? 1 : 0;
         }
+        checkInlineFsyncs(calls, request -> SystemCalls::carriesData);
         System.out.printf("force order: the fsyncs of %d of %d records overlap%n", overlaps, MARKERS.size());
         return overlaps;
     }
 
     private static void sendMarkers(Producer producer, int partition) throws Exception {
         for (String marker : MARKERS) {
-            send(producer, partition, marker, marker.length());
+            send(producer, partition, marker, RECORD_BYTES);
+        }
+        for (String marker : INLINE_MARKERS) {
+            send(producer, partition, marker, 1 << 10);
         }
     }
 
@@ -204,6 +219,33 @@ class ForceOrderIT {
                 .as("the header of %s is fsynced before the acknowledgement", marker)
                 .isLessThan(acknowledgement.began());
         return payloadFsync.overlaps(headerFsync);
+    }
+
+    /** Asserts that a small record is fsynced in the Raft log, and that its acknowledgement waits for no other fsync. */
+    private static void checkInlineFsyncs(List<Call> calls, Function<Arrival, Predicate<Call>> isAcknowledgement) {
+        int withOneFsync = 0;
+        for (String marker : INLINE_MARKERS) {
+            Arrival request = arrivals(calls, marker).get(0);
+            Call acknowledgement = response(calls, request, isAcknowledgement.apply(request));
+            Call entry = first(
+                    calls,
+                    request.read(),
+                    "entry with " + marker,
+                    call -> call.isWrite()
+                            && isRaftLog(call.target())
+                            && call.bytes().contains(marker));
+            assertThat(fsyncOf(calls, entry).ended())
+                    .as("%s is fsynced before the acknowledgement", marker)
+                    .isLessThan(acknowledgement.began());
+            String shard = entry.target().substring(0, entry.target().lastIndexOf("/raft/") + 1);
+            long fsyncs = calls.stream()
+                    .filter(call -> call.isForce() && call.target().startsWith(shard))
+                    .filter(call -> call.began() > request.read().ended() && call.began() < acknowledgement.began())
+                    .count();
+            withOneFsync += fsyncs == 1 ? 1 : 0;
+        }
+        // A checkpoint may run at the same time.
+        assertThat(withOneFsync).as("records with one fsync").isGreaterThan(INLINE_MARKERS.size() / 2);
     }
 
     private static boolean isRaftLog(String path) {

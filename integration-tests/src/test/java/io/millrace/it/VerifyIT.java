@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.broker.PreferredLeaders;
+import io.millrace.broker.StoredRecords;
 import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.client.Consumer;
@@ -300,6 +301,9 @@ class VerifyIT {
 
     /** Flips a bit of a record of the topic in the segment file of one broker, whether it runs or not; in this part of its records. */
     private static void flip(TestCluster cluster, int broker, int part) throws IOException {
+        if (cluster.running().containsKey(broker)) {
+            StoredRecords.flush(cluster.broker(broker));
+        }
         SplittableRandom random = new SplittableRandom(SEED + part);
         Path segment = null;
         List<Integer> places = List.of();

@@ -3,6 +3,7 @@ package io.millrace.it.upgrade;
 import static io.millrace.it.upgrade.UpgradedCluster.PARTITIONS;
 import static io.millrace.it.upgrade.UpgradedCluster.awaitProgress;
 import static io.millrace.it.upgrade.UpgradedCluster.check;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
@@ -18,6 +19,7 @@ import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.load.ReleasedClients;
 import io.millrace.it.load.Workload;
 import io.millrace.testing.AlsoNightly;
+import io.millrace.testing.ByteSearch;
 import io.millrace.testing.FullStage;
 import io.millrace.testing.Nightly;
 import io.millrace.testing.Release;
@@ -58,6 +60,7 @@ class UpgradeIT {
                 assertThat(cluster.formats()).isEqualTo(Formats.OLDEST);
                 features.assertDataUnchanged();
 
+                assertThat(storesInRaftLog(cluster, "written-before-finalize")).isFalse();
                 // One broker has a replica of every shard, so it reads all that this build has written.
                 List<Integer> downgraded = TestSize.of(List.of(1), brokers.ids());
                 downgraded.forEach(id -> restart(cluster, id, Release.LATEST, load));
@@ -65,6 +68,7 @@ class UpgradeIT {
 
                 downgraded.forEach(id -> restart(cluster, id, null, load));
                 assertThat(cluster.client.admin().finalizeFormats()).isEqualTo(Formats.NEWEST);
+                assertThat(storesInRaftLog(cluster, "written-after-finalize")).isTrue();
                 restartWhileBusy(cluster);
                 assertAll(features::useAll, () -> check(load));
             }
@@ -112,6 +116,22 @@ class UpgradeIT {
             }
             cluster.run("verify --deep");
         }
+    }
+
+    /** Writes a small record, and returns whether a Raft log has it inline. The last release cannot read such entries. */
+    private static boolean storesInRaftLog(UpgradedCluster cluster, String text) {
+        cluster.brokers.createTopic(NewTopic.of(text, 1));
+        String value = "value-" + text;
+        try (Producer producer = cluster.client.newProducer()) {
+            // An entry is not inline if the load makes it large.
+            for (int i = 0; i < 10; i++) {
+                producer.send(ProducerRecord.of(text, value.getBytes(UTF_8))).join();
+            }
+        }
+        cluster.client.admin().deleteTopic(text);
+        return cluster.brokers.ids().stream()
+                .flatMap(id -> ByteSearch.filesWith(cluster.brokers.data(id), value).stream())
+                .anyMatch(file -> file.toString().contains("/raft/"));
     }
 
     /** Although its log never stops growing, a broker transfers its leadership, and becomes ready again. */

@@ -30,7 +30,7 @@ import java.util.function.Function;
 
 /** The files of a replica whose broker is stopped, with all entries of its Raft log applied. Used by one thread. */
 final class StoppedReplica implements AutoCloseable {
-    /** At most one frame is appended, so the tail needs little memory. */
+    /** Only a few small frames are appended, so the tail needs little memory. */
     private static final LogConfig LOG_CONFIG = LogConfig.DEFAULT.withSizes(1 << 30, 64 << 10, 128 << 10);
 
     /** The index and the log throw the failure too, which ends the command. */

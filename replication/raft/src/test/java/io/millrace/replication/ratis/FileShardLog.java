@@ -33,6 +33,7 @@ public final class FileShardLog implements FrameLog, AutoCloseable {
     private int end;
     private int unflushedBytes;
     private int maxUnflushedBytes;
+    private int flushes;
 
     /** Whether {@link #lend} succeeds. */
     volatile boolean isInMemory;
@@ -118,6 +119,7 @@ public final class FileShardLog implements FrameLog, AutoCloseable {
         flushesAfter.join();
         synchronized (this) {
             unflushedBytes = 0;
+            flushes++;
         }
         try {
             channel.force(true);
@@ -185,6 +187,10 @@ public final class FileShardLog implements FrameLog, AutoCloseable {
         } catch (IOException e) {
             throw new StorageException(Kind.IO, "close", e);
         }
+    }
+
+    synchronized int flushes() {
+        return flushes;
     }
 
     synchronized int maxUnflushedBytes() {

@@ -185,7 +185,8 @@ final class PowerLossModel {
             return;
         }
         if (late.isEmpty() && random.nextBoolean()) {
-            payloads.append(entry.getTerm(), entry.getIndex(), envelope.payloadCrc(), List.of(content(entry)), isInline);
+            payloads.append(
+                    entry.getTerm(), entry.getIndex(), envelope.payloadCrc(), List.of(content(entry)), isInline);
         } else if (isInline) {
             var unused = payloads.inline(
                     entry.getTerm(), entry.getIndex(), envelope.payloadCrc(), envelope.inlinePayload(entry));
@@ -271,7 +272,9 @@ final class PowerLossModel {
             LogPosition end = index.applied().logEnd();
             if (EntryEnvelope.of(entry).hasPayload()) {
                 Frame frame = frame(entry);
-                assertThat(frame.end()).as("the end of entry %d", entry.getIndex()).isGreaterThan(end);
+                assertThat(frame.end())
+                        .as("the end of entry %d", entry.getIndex())
+                        .isGreaterThan(end);
                 end = frame.end();
                 appliedExtents.put(entry.getIndex(), frame.payload());
             }
@@ -321,7 +324,9 @@ final class PowerLossModel {
                 : frame(entry).payload();
         ByteBuffer stored = ByteBuffer.allocate(extent.length());
         log.readStored(extent, 0, stored);
-        assertThat(stored.flip()).as("the payload of entry %d", entry.getIndex()).isEqualTo(content(entry));
+        assertThat(stored.flip())
+                .as("the payload of entry %d", entry.getIndex())
+                .isEqualTo(content(entry));
     }
 
     private SegmentedShardLog openLog() {

@@ -69,7 +69,9 @@ class PowerLossRulesTest {
         try (Mutant mutant = Mutant.compile(List.of(edit), directory)) {
             long seed = 0;
             while (mutant.failure(PowerLossModel.class, seed).isEmpty()) {
-                assertThat(++seed).as("seeds that pass without the rule: %s", rule).isLessThan(MAX_SEEDS);
+                assertThat(++seed)
+                        .as("seeds that pass without the rule: %s", rule)
+                        .isLessThan(MAX_SEEDS);
             }
             assertThat(PowerLossModel.failure(seed)).isEmpty();
         }

@@ -46,6 +46,10 @@ final class UnappliedFrames {
      */
     private @Nullable Frame find(LogEntryProto entry, EntryEnvelope envelope) {
         Frame frame = shardLog.find(entry.getTerm(), entry.getIndex());
-        return frame != null && RaftLogRecovery.fits(envelope, frame) && frame.end().compareTo(end) > 0 ? frame : null;
+        return frame != null
+                        && RaftLogRecovery.fits(envelope, frame)
+                        && frame.end().compareTo(end) > 0
+                ? frame
+                : null;
     }
 }

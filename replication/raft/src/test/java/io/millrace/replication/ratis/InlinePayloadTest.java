@@ -1,0 +1,139 @@
+package io.millrace.replication.ratis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.millrace.replication.payload.InlineCopies;
+import io.millrace.replication.payload.InlineCopies.Segment;
+import io.millrace.replication.ratis.TestRaftGroup.Node;
+import io.millrace.replication.ratis.recovery.RaftDirectory;
+import io.millrace.replication.ratis.recovery.RaftLogReplay;
+import io.millrace.testing.Nightly;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Three replicas whose leader puts small payloads inside the entries. */
+class InlinePayloadTest {
+    private static final long MIB = 1 << 20;
+
+    private final List<String> names = new ArrayList<>();
+
+    @TempDir
+    Path directory;
+
+    private CompletableFuture<Long> propose(TestRaftGroup group, Node leader, int payloadBytes) {
+        names.add("e" + names.size());
+        leader.log().inlineWhile(() -> true);
+        return group.propose(leader, names.get(names.size() - 1), payloadBytes).orTimeout(30, TimeUnit.SECONDS);
+    }
+
+    private static int follower(Node leader) {
+        return leader.id % 3 + 1;
+    }
+
+    @Test
+    void aSmallPayloadNeedsNoFlushOfTheShardLogAndItsLostFrameIsWrittenAgain() throws IOException {
+        try (TestRaftGroup group = new TestRaftGroup(directory, 3)) {
+            Node leader = group.awaitLeader();
+            for (int i = 0; i < 20; i++) {
+                propose(group, leader, 1 << 10).join();
+            }
+            group.awaitEqual(names);
+            assertThat(group.nodes()).allMatch(node -> node.shardLog.flushes() == 0);
+
+            Path frames = group.node(follower(leader)).path.resolve("frames");
+            group.stop(follower(leader));
+            Files.delete(frames);
+            // The follower catches up with both kinds of entry in turn.
+            for (int i = 0; i < 60; i++) {
+                propose(group, leader, i % 20 == 0 ? InlineCopies.MAX_BYTES + 1 : InlineCopies.MAX_BYTES)
+                        .join();
+            }
+            assertThat(leader.shardLog.maxUnflushedBytes()).isLessThan(512 << 10);
+            Node returned = group.start(follower(leader));
+
+            group.awaitEqual(names);
+            assertThat(returned.shardLog.flushes()).isPositive();
+            assertThat(group.failStops).isEmpty();
+        }
+    }
+
+    @Test
+    void theReplayOfAStoppedReplicaFindsPayloadsWhoseFramesAreLost() throws IOException {
+        try (TestShard shard = TestShard.open(directory)) {
+            shard.log().inlineWhile(() -> true);
+            shard.propose("small", 100).join();
+            shard.propose("large", InlineCopies.MAX_BYTES + 1).join();
+            shard.propose("after", 100).join();
+        }
+        try (FileShardLog empty = FileShardLog.open(directory.resolve("no frames"))) {
+            ListMachine machine = new ListMachine(directory.resolve("checkpoint"), empty);
+
+            var replayed = new RaftLogReplay(new RaftDirectory(TestShard.segments(directory)), empty, machine).run();
+
+            assertThat(machine.bodies).singleElement().asString().startsWith("small:100:");
+            assertThat(replayed.damage()).isEmpty();
+        }
+    }
+
+    @Test
+    @Nightly
+    void theLogStaysBoundedWhileAReplicaIsDownAndShrinksWhenItIsBack() throws IOException {
+        try (TestRaftGroup group = new TestRaftGroup(directory, 3)) {
+            Node leader = group.awaitLeader();
+            int down = follower(leader);
+            int other = 6 - leader.id - down;
+            propose(group, leader, 1).join();
+            group.awaitEqual(names);
+            group.stop(down);
+            for (int i = 1; i <= 300 * MIB / InlineCopies.MAX_BYTES; i++) {
+                CompletableFuture<Long> written = propose(group, leader, InlineCopies.MAX_BYTES);
+                if (i % 32 == 0) {
+                    written.join();
+                }
+                if (i % 1024 == 0) {
+                    checkpoint(leader);
+                    checkpoint(group.node(other));
+                }
+            }
+            assertThat(logBytes(leader)).isBetween(250 * MIB, 260 * MIB);
+            assertThat(logBytes(group.node(other))).isBetween(250 * MIB, 260 * MIB);
+
+            group.stop(other);
+            long begin = System.nanoTime();
+            group.start(other);
+            Duration start = Duration.ofNanos(System.nanoTime() - begin);
+            System.out.printf("inline: a replica with the longest Raft log starts in %d ms%n", start.toMillis());
+            assertThat(start).isLessThan(Duration.ofSeconds(30));
+            group.start(down);
+            group.awaitEqual(names);
+
+            await().atMost(Duration.ofSeconds(30)).until(() -> {
+                group.nodes().forEach(InlinePayloadTest::checkpoint);
+                return group.nodes().stream().allMatch(node -> logBytes(node) < 70 * MIB);
+            });
+            assertThat(group.behind.get(down)).as("copies of a checkpoint").isNull();
+        }
+    }
+
+    private static void checkpoint(Node node) {
+        node.log().checkpointed(node.machine.checkpoint());
+    }
+
+    private static long logBytes(Node node) {
+        try {
+            return new RaftDirectory(TestShard.segments(node.path))
+                    .segments().stream().mapToLong(Segment::bytes).sum();
+        } catch (IOException e) {
+            throw new AssertionError(e);
+        }
+    }
+}
