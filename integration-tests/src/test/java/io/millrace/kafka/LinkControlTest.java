@@ -21,6 +21,7 @@ import io.millrace.client.Restore;
 import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
 import io.millrace.error.ErrorCode;
+import io.millrace.replication.state.row.OffsetGaps;
 import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -135,7 +136,7 @@ class LinkControlTest {
             awaitLogEnd(mirrors, 5);
             assertThat(mirrors.verify("old", "orders").differences()).isEmpty();
             soon().until(() -> mirrors.failOverAll("old").isComplete());
-            assertThat(send(client, 1)).isEqualTo(5);
+            assertThat(send(client, 1)).isEqualTo(OffsetGaps.SIZE + 5);
         }
     }
 

@@ -72,6 +72,7 @@ class MirrorReportTest {
     @Test
     void aFailoverOfACaughtUpMirrorSaysWhenTheSourceWasSeen() {
         assertThat(MirrorReport.failover(topic(MirrorTopic.State.PROMOTED, promoted(0, 40, OptionalLong.of(40)))))
-                .containsExactly("orders/0 is writable from 40. It was caught up (source seen 2026-03-01T08:00:02Z).");
+                .containsExactly(
+                        "orders/0 is writable after a gap from 40. It was caught up (source seen 2026-03-01T08:00:02Z).");
     }
 }

@@ -129,7 +129,7 @@ final class DamagedRepositoryTest {
                     .map(block -> repository.packKey(new ObjectId(block.getPackNumber(), block.getPackRandom())))
                     .toList();
         }
-        target = new BackedUpBroker(store, directory.resolve("target"));
+        target = new BackedUpBroker(store, directory.resolve("target"), "defaults.offload=on");
         RestoreClusterTest.awaitActive(target.client);
         first = restore(Restore.cluster().at(Instant.ofEpochMilli(newest.id().timeMillis() - 1)));
         second = restore(Restore.cluster());

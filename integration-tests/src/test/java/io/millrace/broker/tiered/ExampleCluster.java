@@ -29,6 +29,7 @@ import io.millrace.client.Quotas;
 import io.millrace.client.StartAt;
 import io.millrace.client.TopicDescription;
 import io.millrace.client.TopicPartition;
+import io.millrace.replication.state.row.OffsetGaps;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -138,7 +139,7 @@ final class ExampleCluster {
         verifyQueue(client);
 
         send(client, "orders", "e");
-        commit(client, "billing", ORDERS, 5);
+        commit(client, "billing", ORDERS, OffsetGaps.SIZE + 5);
         client.transactions("open").run(transaction -> transaction.send(record("ledger", "again")));
         assertThat(committed(client, "orders")).containsExactly("b", "c", "d", "e");
         SOON.untilAsserted(

@@ -98,7 +98,7 @@ final class RecallTest {
         var times = place.shard().queues().appendMillis(place.id(), 0, Long.MAX_VALUE);
         long first = Collections.min(times.values());
         Map<Long, Long> relative = new HashMap<>();
-        LongStream.range(0, place.status().logEnd())
+        LongStream.range(0, place.status().records())
                 .forEach(offset -> relative.put(
                         offset, Objects.requireNonNull(times.floorEntry(offset)).getValue() - first));
         return relative;
@@ -112,13 +112,16 @@ final class RecallTest {
             client.admin()
                     .createTopic(NewTopic.of("kept", 1)
                             .configuredBy(Map.of("offload", "off", "local.retention.bytes", "0")));
-            broker.createTopic("orders", 1);
+            broker.createTopic("plain", 1);
+            client.admin().createTopic(NewTopic.of("orders", 1).configuredBy(Map.of("offload", "on")));
+            publish(broker, "plain", "key", "local");
             publish(broker, "kept", "key", "local");
             publish(broker, "orders", "key", "recalled");
             backUp(broker);
             broker.usableBytes.set(0);
             await().until(() -> offloadedBytes(client, "orders") > 0);
             assertThat(offloadedBytes(client, "kept")).isZero();
+            assertThat(offloadedBytes(client, "plain")).isZero();
             assertThat(run(broker, "backup", "status").lines()).contains("offload=on    orders");
 
             turnOff(client, "orders");
@@ -183,7 +186,7 @@ final class RecallTest {
         store.faults.readOnly();
         flipBit(key, lastByte);
         Path data = directory.resolve("new");
-        try (TestBroker broker = store.start(data, "storage.shards=1", "defaults.offload=off");
+        try (TestBroker broker = store.start(data, "storage.shards=1");
                 MillraceClient client = connect(broker)) {
             await().until(() ->
                     !broker.broker.core().metadata().image().backups().urls().isEmpty());

@@ -40,6 +40,7 @@ import io.millrace.objects.format.SnapshotWriter;
 import io.millrace.objects.store.DeletedObjects;
 import io.millrace.objects.store.DirectoryStore;
 import io.millrace.replication.clean.Erasure.Target;
+import io.millrace.replication.state.row.OffsetGaps;
 import io.millrace.replication.state.snapshot.SnapshotMerge;
 import io.millrace.testing.FullStage;
 import io.millrace.time.Time;
@@ -141,7 +142,7 @@ class RestoreTopicTest {
         start("source", Time.system());
 
         assertThat(committed(client, "orders")).containsExactly("a", "b", "c");
-        assertThat(position(client, "billing", ORDERS)).isEqualTo(3);
+        assertThat(position(client, "billing", ORDERS)).isEqualTo(OffsetGaps.SIZE + 3);
         assertThat(client.queues().describe("work").partitions().get(0).pending())
                 .isEqualTo(3);
     }

@@ -119,7 +119,8 @@ class BackupCommandsTest {
     void commandsNameAnUnusableStoreAndDoNotHang() throws IOException {
         Path store = Files.createDirectory(directory.resolve("store"));
         Path data = directory.resolve("data");
-        try (TestBroker broker = TestBroker.start(data, "object-store.url=" + store, "backup.interval=1d")) {
+        try (TestBroker broker =
+                TestBroker.start(data, "object-store.url=" + store, "backup.interval=1d", "defaults.offload=on")) {
             CliTool cli = cli(broker);
             run(cli, 0, "topic create orders --partitions 1");
             produce(cli, "one");

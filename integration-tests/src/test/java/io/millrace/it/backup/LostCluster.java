@@ -119,7 +119,11 @@ public final class LostCluster implements AutoCloseable {
                     client.admin().positions("readers", topic).stream()
                             .collect(Collectors.toMap(GroupPosition::topicPartition, GroupPosition::position)));
         }
-        state.put("queue", client.queues().describe("work").partitions());
+        state.put(
+                "queue",
+                client.queues().describe("work").partitions().stream()
+                        .map(one -> List.of(one.pending(), one.acked(), one.dead()))
+                        .toList());
         return state;
     }
 

@@ -135,7 +135,8 @@ class MirrorCommandsTest {
         run(west, 0, "mirror pause old");
         assertThat(run(west, 0, "mirror describe old")).contains("old (paused)");
         assertThat(run(west, 0, "mirror describe old payments")).contains("old (paused)");
-        assertThat(run(west, 0, "mirror failover old payments --yes")).contains("payments/0 is writable from 2.");
+        assertThat(run(west, 0, "mirror failover old payments --yes"))
+                .contains("payments/0 is writable after a gap from 2.");
         assertThat(produce(east, "payments", "late\n").exitCode()).isZero();
         run(west, 0, "mirror resume old");
         await(() -> assertThat(run(west, 0, "mirror describe old payments")).contains("At least 2-2 are missing"));

@@ -19,6 +19,7 @@ import io.millrace.v1.QueueServiceGrpc;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -34,7 +35,7 @@ final class OffloadedClusterIT {
         try (TestCluster cluster = TestCluster.start(
                         directory, 3, "object-store.url=" + store, "backup.interval=500ms", "storage.shards=2");
                 MillraceClient client = Millrace.connect(bootstrap(cluster))) {
-            client.admin().createTopic(NewTopic.of("history", 1));
+            client.admin().createTopic(NewTopic.of("history", 1).configuredBy(Map.of("offload", "on")));
             OffloadedTopic topic = new OffloadedTopic(client, "history");
             topic.write(0, 100, 1000);
             TestBroker follower = cluster.broker(topic.describe().leader() % 3 + 1);

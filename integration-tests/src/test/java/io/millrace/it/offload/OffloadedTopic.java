@@ -77,7 +77,7 @@ record OffloadedTopic(MillraceClient client, String name) {
     void offload() {
         client.admin().alterTopicConfig(name, Map.of("local.retention.bytes", "0"), List.of());
         awaitOffloaded();
-        client.admin().alterTopicConfig(name, Map.of(), List.of("local.retention.bytes"));
+        client.admin().alterTopicConfig(name, Map.of("offload", "on"), List.of("local.retention.bytes"));
     }
 
     void awaitOffloaded() {

@@ -14,7 +14,6 @@ import static org.awaitility.Awaitility.await;
 import com.google.common.util.concurrent.Futures;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
-import io.grpc.ManagedChannel;
 import io.millrace.client.Access;
 import io.millrace.client.Backups;
 import io.millrace.client.ClientConfig;
@@ -39,16 +38,12 @@ import io.millrace.it.StoredBookmarks;
 import io.millrace.it.cluster.CliTool;
 import io.millrace.it.cluster.Credentials;
 import io.millrace.it.cluster.ForkedCluster;
-import io.millrace.it.load.Program;
-import io.millrace.it.thirdparty.CommandLines;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.DirectoryStore;
+import io.millrace.replication.state.row.OffsetGaps;
 import io.millrace.testing.DiskImage;
 import io.millrace.testing.FullStage;
 import io.millrace.testing.Nightly;
-import io.millrace.v1.FetchServiceGrpc;
-import io.millrace.v1.StartPoint;
-import io.millrace.v1.SubscribeRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -61,7 +56,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
@@ -83,7 +77,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(500)
 final class LostMajorityIT {
     private static final Path RUNBOOK = Path.of("../docs/operate/runbook.md");
-    private static final long RUNBOOK_GAP = 1_000_000_000;
     private static final String RETENTION = "retention.millis";
     private static final String CLEANUP = "cleanup.policy";
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
@@ -250,8 +243,9 @@ final class LostMajorityIT {
             cluster.awaitReady(1);
 
             List<String> added = write(client, "orders", "new", 10);
-            assertThat(subscribe(cluster, 25)).isEqualTo(added);
-            assertThat(kcat(cluster, 25)).isEqualTo(added);
+            StoredOffsetReaders readers = new StoredOffsetReaders(cluster, home);
+            assertThat(readers.subscribe(25)).isEqualTo(added);
+            assertThat(readers.kcat(25)).isEqualTo(added);
             assertThat(register(client, "cents")).isGreaterThan(euros);
             assertThat(register(client, "dollars")).isEqualTo(dollars);
             assertThat(client.access().users()).extracting(Access.User::name).contains("eve");
@@ -307,45 +301,6 @@ final class LostMajorityIT {
         return client.schemas()
                 .register(field, new Schemas.Source(Schemas.Type.AVRO, text.replace('\'', '"'), List.of()))
                 .id();
-    }
-
-    /** Reads the orders as a program does that has stored only an offset. */
-    private static List<String> subscribe(ForkedCluster cluster, long offset) {
-        ManagedChannel channel = cluster.credentials().grpcChannel(cluster.bootstrap(1));
-        try {
-            List<String> values = new ArrayList<>();
-            FetchServiceGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(PATIENCE.toSeconds(), TimeUnit.SECONDS)
-                    .subscribe(SubscribeRequest.newBuilder()
-                            .setTopic("orders")
-                            .setFrom(StartPoint.newBuilder().setOffset(offset))
-                            .setStopAtEnd(true)
-                            .build())
-                    .forEachRemaining(response -> response.getRecordsList()
-                            .forEach(one -> values.add(one.getValue().toStringUtf8())));
-            return values;
-        } finally {
-            channel.shutdownNow();
-        }
-    }
-
-    private List<String> kcat(ForkedCluster cluster, long offset) throws IOException {
-        Path login = Files.write(
-                home.resolve("kcat.conf"),
-                List.of(
-                        "security.protocol=SASL_SSL",
-                        "ssl.ca.location="
-                                + cluster.credentials().kafkaProperties().get("ssl.truststore.location"),
-                        "sasl.mechanism=PLAIN",
-                        "sasl.username=" + Credentials.USER,
-                        "sasl.password=" + cluster.credentials().token()));
-        List<String> command = new ArrayList<>(CommandLines.kcat(
-                cluster.kafkaBootstrap().split(",", -1)[0], "-C -E -e -q -m 60 -t orders -p 0 -o " + offset));
-        command.addAll(List.of("-F", login.toString()));
-        try (Program kcat = Program.start(home, Map.of(), command)) {
-            assertThat(kcat.awaitEnd(PATIENCE)).as(kcat.output()).isZero();
-            return kcat.lines("new-");
-        }
     }
 
     private static void declareExpiringQueue(ForkedCluster cluster) throws Exception {
@@ -457,7 +412,7 @@ final class LostMajorityIT {
                 .isInstanceOfSatisfying(
                         OffsetOutOfRangeException.class,
                         e -> assertThat(List.of(e.lostFrom(), e.lostTo(), e.logEnd()))
-                                .containsExactly(20L, 25L, RUNBOOK_GAP + 30));
+                                .containsExactly(20L, 25L, OffsetGaps.SIZE + 30L));
         ahead.seek(ORDERS, 20);
         assertThat(readToEnd(ahead, ORDERS)).isEqualTo(numbered("new", 10));
         assertThatThrownBy(() -> kafkaAhead.poll(PATIENCE))

@@ -316,7 +316,7 @@ final class LostMajorityTest {
     }
 
     /** Damages an early record in a copy of the directory whose replica of shard 1 is chosen. */
-    private void assertPlanNamesDamage(Path chosen, String[] options) throws IOException {
+    private void assertDamageNeedsAChoice(Path chosen, String[] options) throws IOException {
         Path copy = DiskImage.copy(chosen, root.resolve("damaged"));
         try (Stream<Path> files = Files.walk(copy.resolve("shards/1"))) {
             for (Path file :
@@ -325,9 +325,15 @@ final class LostMajorityTest {
                 Files.writeString(file, bytes.replace("early-3", "EARLY-3"), StandardCharsets.ISO_8859_1);
             }
         }
-        assertThat(recover(copy, TestBroker.concat(options, "--dry-run")).out())
-                .contains(
-                        "Shard 1 continues on broker 2", "Shard 1 has DAMAGED records on broker 2", "in-1/0: offsets");
+        CliTool.Run refused = recover(copy, TestBroker.concat(options, "--yes"));
+        assertThat(refused.exitCode()).isEqualTo(2);
+        assertThat(refused.err()).contains("shard 1 has DAMAGED records", "in-1/0: offsets", "--prefer");
+        assertThat(recover(copy, TestBroker.concat(options, "--dry-run", "--prefer", "1"))
+                        .out())
+                .contains("Shard 1 continues on broker 1");
+        assertThat(recover(copy, TestBroker.concat(options, "--dry-run", "--prefer", "2"))
+                        .out())
+                .contains("Shard 1 continues on broker 2", "in-1/0: offsets");
     }
 
     @Test
@@ -374,13 +380,13 @@ final class LostMajorityTest {
             assertThat(recover(cluster.directory(1), options).err())
                     .contains("--allow-empty", "Shard 2 on broker 1: its index is missing");
             options = TestBroker.concat(options, "--allow-empty");
-            assertPlanNamesDamage(cluster.directory(2), options);
+            assertDamageNeedsAChoice(cluster.directory(2), options);
             String plan = mustRecover(cluster.directory(1), options);
             assertThat(plan)
                     .contains("Shard 1 continues on broker 2", "Shard 2 starts EMPTY on broker 1")
                     .doesNotContain("Shard 0", "Shard 3");
             assertThat(mustRecover(cluster.directory(2), options))
-                    .doesNotContain("DAMAGED")
+                    .doesNotContain("unreadable")
                     .startsWith(plan.lines().findFirst().orElseThrow());
 
             cluster.start(1);

@@ -86,7 +86,7 @@ class SiteBackupsIT {
         link();
 
         restore(east);
-        // These reuse the offsets of the mirror's last records, and go beyond them.
+        // These are beyond the mirror's last records.
         Shop.write(east, "other");
         Shop.write(east, "more");
         awaitOtherCluster(west, east);

@@ -140,7 +140,6 @@ class SiteCrashesIT {
         assertThat(Sets.difference(committed, Sets.union(kept, reported))).isEmpty();
         assertThat(to.mirrors().verify(lost.link(), TOPIC).differences()).isEmpty();
 
-        // These reuse offsets that the lost site's queue has finished.
         List<String> later = Shop.write(to, "after the failover");
         assertThat(consume(to)).containsAll(later);
         assertThat(drain(to)).containsAll(later);

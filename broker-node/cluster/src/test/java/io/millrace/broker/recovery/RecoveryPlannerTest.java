@@ -432,6 +432,32 @@ final class RecoveryPlannerTest {
         }
     }
 
+    @Test
+    void aDamagedReplicaReplacesOthersOnlyByChoice() {
+        assertThat(RecoveryPlanner.plan(withDamage(9).build()).shards().get(1).broker())
+                .as("an intact replica with the same entries")
+                .isEqualTo(4);
+        assertRefused(withDamage(8), "shard 1 has DAMAGED records");
+        assertRefused(withDamage(8).addPreferredBrokers(5), "--prefer must name");
+        for (int broker : List.of(1, 4)) {
+            RecoveryPlan plan = RecoveryPlanner.plan(
+                    withDamage(8).addPreferredBrokers(broker).build());
+            assertThat(plan.shards().get(1).broker()).isEqualTo(broker);
+            assertThat(plan.shards().get(1).raftIndex()).isEqualTo(9 + RecoveryPlanner.INDEX_GAP);
+        }
+    }
+
+    /** Shard 1 has no majority. Broker 1 has its entries up to 9, with damaged records. */
+    private static RecoveryInput.Builder withDamage(long intactIndex) {
+        return input(
+                List.of(2, 3, 5),
+                first(
+                        image(MetadataStage.BEFORE),
+                        replica(1, 1, 1, 9, 1, 2, 3, 4, 5).setDamagedRanges(1),
+                        replica(2, 1, 1, 8, 1, 4, 5)),
+                report(4, replica(1, 4, 1, intactIndex, 1, 2, 3, 4, 5), replica(2, 4, 1, 8, 1, 4, 5)));
+    }
+
     private static Position committed(long offset, int leaderEpoch) {
         return new Position(offset, 3, null, leaderEpoch, "metadata", 1, Position.Origin.COMMITTED);
     }

@@ -30,7 +30,7 @@ final class OffsetRange {
                 ErrorCode.OFFSET_OUT_OF_RANGE,
                 place.resource(),
                 "The log was truncated: the records that this consumer has read at offsets " + lostFrom + " to "
-                        + (offset - 1) + " are lost, and new records may reuse these offsets. Continue at offset "
+                        + (offset - 1) + " are lost. Continue at offset "
                         + lostFrom + ".",
                 new Fault.OffsetRange(status.logStart(), status.logEnd(), lostFrom, offset));
     }

@@ -15,6 +15,7 @@ import io.millrace.it.faults.testbed.Records;
 import io.millrace.it.faults.testbed.Round;
 import io.millrace.it.faults.testbed.Testbed;
 import io.millrace.it.faults.testbed.Waits;
+import io.millrace.replication.state.row.OffsetGaps;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,13 +54,15 @@ public record EqualRestore() implements Check {
         return records + " records";
     }
 
+    /** A restored group without lag has passed the gap. */
     private static List<String> consumerState(MillraceClient client, Round round) {
         List<String> state = new ArrayList<>();
         for (GroupSummary group : client.groups().list().groups()) {
             round.topics().stream()
                     .flatMap(topic -> client.admin().positions(group.name(), topic).stream())
                     .filter(one -> one.position() >= 0)
-                    .forEach(one -> state.add(group.name() + " " + one.topicPartition() + " at " + one.position()));
+                    .forEach(one -> state.add(
+                            group.name() + " " + one.topicPartition() + " at " + one.position() % OffsetGaps.SIZE));
         }
         for (QueueSummary queue : client.queues().list()) {
             client.queues()

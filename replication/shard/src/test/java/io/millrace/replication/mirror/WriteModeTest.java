@@ -54,6 +54,7 @@ import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.QueueResult;
 import io.millrace.replication.state.queue.RecordFacts;
 import io.millrace.replication.state.reassignment.Fences;
+import io.millrace.replication.state.row.OffsetGaps;
 import io.millrace.replication.state.row.PositionRow;
 import io.millrace.replication.state.snapshot.ShardExport;
 import io.millrace.replication.state.transaction.TransactionCommand.WriteMarkers;
@@ -121,6 +122,41 @@ class WriteModeTest {
 
     private static SetWriteMode mode(PartitionId id, WriteMode mode, long version, boolean isFailover) {
         return new SetWriteMode(TOPIC, new TreeMap<>(Map.of(id.number(), BASE)), mode, version, isFailover);
+    }
+
+    @Test
+    void aFailoverSkipsOffsetsOnceAndCountsOmitThem() {
+        copyTenRecords();
+        SetWriteMode failover =
+                new SetWriteMode(TOPIC, new TreeMap<>(Map.of(0, BASE)), WriteMode.WRITABLE, 2, true, true);
+        shard.execute(failover);
+        shard.execute(failover);
+        long next = OffsetGaps.SIZE + 10L;
+        assertThat(shard.shard.mirrors().status(P0).promotionOffset()).isEqualTo(10);
+        assertThat(shard.shard.gaps(P0).gaps()).containsExactly(new OffsetGaps.Gap(10, next));
+
+        assertThat(produce(P0, TestBatches.plain("new")).join().baseOffset()).isEqualTo(next);
+        OffsetGaps gaps = shard.shard.gaps(P0);
+        assertThat(LongStream.of(0, 10, 150, next, next + 2).map(from -> gaps.count(from, next + 1)))
+                .containsExactly(11L, 1L, 1L, 1L, 0L);
+        shard.execute(new OnQueue(P0, QUEUE, new QueueChange.Attach(true)));
+        assertThat(shard.shard.queues().countUnsettled(P0, QUEUE, 0, next + 1)).isEqualTo(11);
+
+        shard.execute(new TrimPartition(P0, 150));
+        assertThat(shard.shard.gaps(P0).count(150, next + 1)).isOne();
+    }
+
+    @Test
+    void aMirrorFindsTheGapsOfItsSourceWithOrWithoutABatch() {
+        copyTenRecords();
+        long first = OffsetGaps.SIZE + 10L;
+        copy(10, 4, BatchFilter.gap(10, first - 1, 4)).join();
+        copy(first, 4, TestBatches.plain("after one")).join();
+        long second = first + 1 + 2L * OffsetGaps.SIZE;
+        copy(second, 5, TestBatches.plain("after two more")).join();
+
+        assertThat(shard.shard.gaps(P0).gaps())
+                .containsExactly(new OffsetGaps.Gap(10, first), new OffsetGaps.Gap(first + 1, second));
     }
 
     private CommandResult copyPosition(long offset, String metadata) {

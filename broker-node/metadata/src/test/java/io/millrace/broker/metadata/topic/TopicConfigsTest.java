@@ -32,6 +32,20 @@ class TopicConfigsTest {
     }
 
     @Test
+    void onlyTopicsThatAskForItAreOffloaded() {
+        assertThat(List.<Map<String, String>>of(
+                        Map.of(),
+                        Map.of("local.retention.millis", "-1"),
+                        Map.of("local.retention.bytes", "0", "offload", "off")))
+                .noneMatch(set -> configs.of(topic(set)).offloads());
+        assertThat(List.of(
+                        Map.of("local.retention.millis", "1"),
+                        Map.of("local.retention.bytes", "0"),
+                        Map.of("offload", "on")))
+                .allMatch(set -> configs.of(topic(set)).offloads());
+    }
+
+    @Test
     void saysWhatHoldsAlsoAfterAChange() {
         Topic plain = topic(Map.of());
         assertThat(configs.retention(plain)).isEqualTo(A_DAY);

@@ -26,7 +26,7 @@ public sealed interface MirrorCommand<R extends CommandResult> extends ShardComm
      *
      * @param epochBases by partition number
      * @param isFailover the mirror may lack records of its source. The metadata of mirrored positions is cleared, since
-     *     it may list offsets as finished that new records will take
+     *     it may list offsets as finished that the mirror lacks
      * @param skipsOffsets a mirror that becomes writable gets a gap after its promotion offset
      */
     record SetWriteMode(

@@ -1,0 +1,104 @@
+package io.millrace.broker.tiered;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.millrace.client.Restore;
+import io.millrace.objects.format.Manifest;
+import io.millrace.objects.format.Repository;
+import io.millrace.objects.store.DirectoryStore;
+import io.millrace.testing.FullStage;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The settings of a new cluster neither delete nor expose the records that it restores. */
+@FullStage
+@Timeout(120)
+class RestoreDefaultsTest {
+    @TempDir
+    Path directory;
+
+    private StoredBackups store;
+
+    @BeforeEach
+    void createStore(@TempDir Path root) {
+        store = new StoredBackups(root);
+    }
+
+    private BackedUpBroker start(String name, String... settings) {
+        BackedUpBroker broker = new BackedUpBroker(store, directory.resolve(name), settings);
+        RestoreClusterTest.awaitActive(broker.client);
+        return broker;
+    }
+
+    @Test
+    void topicsKeepTheDefaultRetentionOfTheirSource() {
+        try (BackedUpBroker source = start("source", "defaults.retention-bytes=1GiB")) {
+            source.send("ledger", "one");
+            source.send("clicks", "two");
+            source.set("clicks", "retention.millis", "86400000");
+            source.backups.create();
+        }
+        try (BackedUpBroker target = start("target", "defaults.retention-time=1s")) {
+            target.restore(Restore.cluster());
+
+            assertThat(target.client.admin().describeTopic("ledger").config())
+                    .containsEntry("retention.millis", "-1")
+                    .containsEntry("retention.bytes", "1073741824");
+            assertThat(target.client.admin().describeTopic("clicks").config())
+                    .containsEntry("retention.millis", "86400000");
+            assertThat(target.read("ledger")).containsExactly("one");
+        }
+    }
+
+    @Test
+    void aRestorePointWithoutDefaultsIsRefusedIfRecordsWouldExpire() {
+        Repository repository;
+        try (BackedUpBroker source = start("source")) {
+            source.send("ledger", "one");
+            repository = new Repository(
+                    new DirectoryStore(store.root), source.backups.create().repository());
+        }
+        try (BackedUpBroker target = start("target", "defaults.retention-time=1h")) {
+            removeDefaults(repository, 0);
+            assertThat(target.backups.plan(Restore.cluster()).warnings())
+                    .anyMatch(one -> one.contains("default retention") && one.contains("ledger"));
+
+            removeDefaults(repository, 2 * 3_600_000);
+            assertThatThrownBy(() -> target.restore(Restore.cluster()))
+                    .hasMessageContainingAll("would delete records", "Topics: ledger.");
+        }
+    }
+
+    /** Rewrites the manifests as release 0.5 would have written them some time later. */
+    private static void removeDefaults(Repository repository, long laterMillis) {
+        for (Manifest old : repository.manifests(0).map(repository::manifest).toList()) {
+            repository.delete(repository.manifestKey(old.id()));
+            repository.putManifest(new Manifest(
+                    old.id(), old.shardMillis() + laterMillis, old.repositories(), old.metadata(), old.shards()));
+        }
+    }
+
+    @Test
+    void aBackupWithUsersNeedsAChoiceOfSecurity() {
+        try (BackedUpBroker source = start("source")) {
+            var unused = source.client.access().createUser("ann", null, List.of(), false);
+            source.send("payroll", "salary");
+            source.backups.create();
+            source.restore(Restore.topic("payroll", "own-copy"));
+        }
+        try (BackedUpBroker target = start("target")) {
+            for (Restore restore : List.of(Restore.cluster(), Restore.topic("payroll", "copy"))) {
+                assertThatThrownBy(() -> target.restore(restore)).hasMessageContaining("--security on");
+            }
+        }
+        try (BackedUpBroker target = start("target", "security=off")) {
+            target.restore(Restore.cluster());
+            assertThat(target.read("payroll")).containsExactly("salary");
+        }
+    }
+}
