@@ -3,11 +3,14 @@ package io.millrace.broker.tiered;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.millrace.broker.fixture.SecuredBroker;
+import io.millrace.client.NewTopic;
 import io.millrace.client.Restore;
 import io.millrace.objects.format.Manifest;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.DirectoryStore;
 import io.millrace.testing.FullStage;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -84,12 +87,12 @@ class RestoreDefaultsTest {
     }
 
     @Test
-    void aBackupWithUsersNeedsAChoiceOfSecurity() {
-        try (BackedUpBroker source = start("source")) {
-            var unused = source.client.access().createUser("ann", null, List.of(), false);
-            source.send("payroll", "salary");
-            source.backups.create();
-            source.restore(Restore.topic("payroll", "own-copy"));
+    void aBackupWithUsersNeedsAChoiceOfSecurity() throws IOException {
+        try (SecuredBroker source = new SecuredBroker(directory.resolve("source"), "object-store.url=" + store.root)) {
+            source.admin().admin().createTopic(NewTopic.of("payroll", 1));
+            ExampleCluster.send(source.admin(), "payroll", "salary");
+            RestoreClusterTest.awaitActive(source.admin());
+            source.admin().admin().backups().create();
         }
         try (BackedUpBroker target = start("target")) {
             for (Restore restore : List.of(Restore.cluster(), Restore.topic("payroll", "copy"))) {

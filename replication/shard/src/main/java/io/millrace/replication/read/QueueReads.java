@@ -2,7 +2,9 @@ package io.millrace.replication.read;
 
 import io.millrace.internal.v1.QueueProgress;
 import io.millrace.replication.apply.LeaseTimes;
+import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.gap.OffsetGap;
 import io.millrace.replication.state.queue.Due;
 import io.millrace.replication.state.queue.FirstLeases;
 import io.millrace.replication.state.queue.OffsetRuns;
@@ -11,6 +13,7 @@ import io.millrace.replication.state.queue.QueueMark;
 import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.QueueRows;
 import io.millrace.replication.state.queue.UnfinishedMessages;
+import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.storage.Rows;
 import io.millrace.storage.index.AppendTimes;
 import io.millrace.storage.index.ExtentRow;
@@ -172,14 +175,14 @@ public record QueueReads(Source source, LeaseTimes leaseTimes) {
 
     /** Returns how many offsets in [from, to) are neither {@link #countSettled settled} nor in a gap; 0 if there are none. */
     public long countUnsettled(PartitionId partition, UUID queue, long from, long to) {
-        Long count = from >= to
-                ? null
-                : source.read(
-                        partition,
-                        (rows, handle) -> to
-                                - from
-                                - QueueRows.countSettled(rows, handle, queue, from, to)
-                                - QueueRows.countUnsettledInGaps(rows, handle, queue, from, to));
+        if (from >= to) {
+            return 0;
+        }
+        Long count = source.read(partition, (rows, handle) -> {
+            Partition stored = PartitionRow.get(rows, handle);
+            long inGaps = stored == null ? 0 : OffsetGap.countUnsettled(rows, stored, queue, from, to);
+            return to - from - QueueRows.countSettled(rows, handle, queue, from, to) - inGaps;
+        });
         return count == null ? 0 : count;
     }
 

@@ -13,12 +13,15 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand.OnQueue;
 import io.millrace.replication.state.ShardCommand.QueueChanged;
 import io.millrace.replication.state.UnknownEntryException;
+import io.millrace.replication.state.gap.OffsetGap;
 import io.millrace.replication.state.mirror.WriteRefusals;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueChangeCodec;
 import io.millrace.replication.state.queue.QueueCommands;
+import io.millrace.replication.state.queue.QueueMark;
 import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.QueueResult;
+import io.millrace.replication.state.queue.QueueRows;
 import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.storage.Rows;
 import java.util.List;
@@ -53,6 +56,7 @@ final class WorkQueueCommands {
             boolean skipsRecords = (command.change() instanceof QueueChange.Attach attach
                             && attach.offset().isEmpty())
                     || command.change() instanceof QueueChange.Purge;
+            long inGaps = purgedInGaps(command, partition, rows);
             result = QueueCommands.apply(
                     partition.handle(),
                     command.queue(),
@@ -61,9 +65,22 @@ final class WorkQueueCommands {
                     skipsRecords ? partition.stableEnd() : partition.logEnd(),
                     time,
                     rows);
+            if (result instanceof QueueResult.Purged purged) {
+                result = new QueueResult.Purged(Math.max(0, purged.records() - inGaps), purged.more());
+            }
             deadLeft += result instanceof QueueResult.DeadLeft left ? left.records() : 0;
         }
         return new QueueChanged(deadLeft > 0 ? new QueueResult.DeadLeft(deadLeft) : result);
+    }
+
+    /** A purge settles the offsets of a gap too, but must not report them as messages. */
+    private static long purgedInGaps(OnQueue command, Partition partition, Rows rows) {
+        if (!(command.change() instanceof QueueChange.Purge purge)) {
+            return 0;
+        }
+        QueueMark mark = QueueRows.mark(rows, partition.handle(), command.queue());
+        long end = Math.min(purge.to(), partition.stableEnd());
+        return mark == null ? 0 : OffsetGap.countUnsettled(rows, partition, command.queue(), mark.horizon(), end);
     }
 
     private static List<Partition> partitions(OnQueue command, Rows rows) {

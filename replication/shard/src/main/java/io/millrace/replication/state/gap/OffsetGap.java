@@ -48,6 +48,16 @@ public record OffsetGap(int size) {
         }
     }
 
+    /** Returns how many offsets in [from, to) are in a gap that a queue has not passed yet. They are no messages. */
+    public static long countUnsettled(Rows rows, Partition partition, UUID queue, long from, long to) {
+        return OffsetGaps.of(rows, partition)
+                .sum(
+                        from,
+                        to,
+                        (first, end) ->
+                                end - first - QueueRows.countSettled(rows, partition.handle(), queue, first, end));
+    }
+
     /** Such a group passes the gap, since the tools of Kafka compute its lag by subtraction. */
     private static boolean hasReadAll(Position position, Partition partition) {
         return position.offset() >= partition.recordsEnd()

@@ -120,13 +120,7 @@ final class QueueOrderCommands {
         });
         waiting.forEach(record -> open.move(record, QueueRecord.acked(record.offset(), record.attempt())));
         long end = purge.writesRuns() ? to : Math.min(to, open.mark().horizon() + MAX_OFFSETS);
-        long inGaps = QueueRows.countUnsettledInGaps(
-                open.rows(),
-                open.keys().partition(),
-                open.keys().queue(),
-                open.mark().horizon(),
-                end);
-        long skipped = open.skipAhead(end, purge.writesRuns()) - inGaps;
+        long skipped = open.skipAhead(end, purge.writesRuns());
         open.order(open.mark().orders().purged(to, open.timeMicros()));
         return new QueueResult.Purged(waiting.size() + skipped, waiting.size() == MAX_ROWS || end < to);
     }

@@ -7,11 +7,8 @@ import io.millrace.internal.v1.QueueMarkRow;
 import io.millrace.internal.v1.QueueRecordRow;
 import io.millrace.internal.v1.QueueRecordState;
 import io.millrace.internal.v1.SettlementKind;
-import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.queue.QueueChange.Range;
 import io.millrace.replication.state.queue.QueueRecord.State;
-import io.millrace.replication.state.row.OffsetGaps;
-import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.storage.Family;
 import io.millrace.storage.Rows;
 import java.util.ArrayList;
@@ -114,15 +111,6 @@ public final class QueueRows {
             return span.to() < to;
         });
         return count[0];
-    }
-
-    /** Returns how many offsets in [from, to) are in a gap, and are not settled yet. They are no messages. */
-    public static long countUnsettledInGaps(Rows rows, int partition, UUID queue, long from, long to) {
-        Partition stored = PartitionRow.get(rows, partition);
-        return stored == null
-                ? 0
-                : OffsetGaps.of(rows, stored)
-                        .sum(from, to, (first, end) -> end - first - countSettled(rows, partition, queue, first, end));
     }
 
     /**

@@ -144,7 +144,7 @@ class CommandTypesTest {
                             .build()),
                     new ShardCommand.RowsRestored()),
             example(
-                    new SetWriteMode(TOPIC, new TreeMap<>(Map.of(5, 6)), WriteMode.MIRROR, 7, true, true),
+                    new SetWriteMode(TOPIC, new TreeMap<>(Map.of(5, 6)), WriteMode.MIRROR, 7, true),
                     new WriteModeSet()),
             example(
                     new MirrorPositions(ID, 2, List.of(new StoredPosition(PARTITION, 3, -1, "m"))),
