@@ -69,7 +69,7 @@ public record Progress(long position, long end, List<Long> unfinished, Map<Integ
 
     /**
      * Returns this progress if the log has all its offsets, else only the position. A mirror may lack records that were
-     * finished at its source, and after a failover new records take their offsets.
+     * finished at its source.
      */
     public Progress within(long logEnd) {
         return end <= logEnd ? this : at(position);

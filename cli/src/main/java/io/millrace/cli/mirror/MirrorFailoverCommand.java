@@ -10,7 +10,7 @@ import picocli.CommandLine.Option;
         name = "failover",
         header = "Make mirrored topics writable when the source is lost.",
         description = {
-            "Does not contact the source. Records that were not copied yet are missing, and new records take their"
+            "Does not contact the source. Records that were not copied yet are missing, and new records skip their"
                     + " offsets. This cannot be undone. If the source is available, use 'millrace mirror promote'.",
             "When the source is back, make its topics read-only before clients reach it. 'millrace mirror describe LINK"
                     + " TOPIC' then shows exactly which offsets are missing."

@@ -125,7 +125,13 @@ record StoredData(Map<String, Object> state) {
                 .forEach(topic -> state.put("records of " + topic, records(client, topic)));
         Stream.of("archive", "billing")
                 .forEach(group -> state.put("positions of " + group, positions(client, group, "orders")));
-        state.put("queue", client.queues().describe("jobs").partitions());
+        // The log end is omitted, because a recovery or a restore skips offsets.
+        state.put(
+                "queue",
+                client.queues().describe("jobs").partitions().stream()
+                        .map(one -> List.of(
+                                one.problem(), one.pending(), one.returned(), one.acked(), one.dead(), one.expired()))
+                        .toList());
         state.put(
                 "dead and delayed jobs",
                 Stream.concat(

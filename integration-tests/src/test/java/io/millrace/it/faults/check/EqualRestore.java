@@ -29,7 +29,7 @@ public record EqualRestore() implements Check {
         long records = 0;
         String repository;
         try (ForkedBroker broker = ForkedBroker.in(round.directory().resolve("restored"))
-                        .with("--set=object-store.url=" + testbed.store())
+                        .with("--set=object-store.url=" + testbed.store(), "--security=off")
                         .environment(BufferLeaks.ENVIRONMENT)
                         .start();
                 MillraceClient restored = Millrace.connect(broker.bootstrap())) {

@@ -51,8 +51,8 @@ public enum TopicSetting {
             "local.retention.ms",
             Quantity.millis(0, days(36_500)).or(TopicSetting.UNLIMITED, "unlimited"),
             TopicSetting.UNLIMITED,
-            "Age, measured from the append, at which records are offloaded to the object store. Without a limit they"
-                    + " are offloaded when a disk is 85 % full."),
+            "Age, measured from the append, at which records are offloaded to the object store. With a limit they"
+                    + " are also offloaded when a disk is 85 % full."),
     MAX_BATCH_BYTES(
             "max.batch.bytes",
             "max.message.bytes",

@@ -124,7 +124,7 @@ export const failOver = (link) => ({
   confirm: link,
   plan: () => ({
     effect:
-      'Allows writes without contacting the source. Records that were not copied yet are missing, and new records take their offsets.' +
+      'Allows writes without contacting the source. Records that were not copied yet are missing, and new records skip their offsets.' +
       ' It cannot be undone.',
     command: command('mirror failover', [link], { all: true, yes: true }),
     run: () => call('Mirror.FailOverTopics', { link, all: true }).then((response) => outcome(response, true)),
