@@ -51,7 +51,7 @@ public interface ReplicatedLog<R> extends AutoCloseable {
         return true;
     }
 
-    /** Returns whether the log has inline payloads that a checkpoint should purge, because they are old. */
+    /** Returns whether a closed segment has inline payloads that a checkpoint should purge, because they are old. */
     default boolean hasOldInline() {
         return false;
     }

@@ -97,7 +97,8 @@ class InlineRemovalTest {
 
         skippedNanos.set(InlineCopies.MAX_AGE.toNanos());
 
-        assertThat(replica.shard.files().hasOldInline()).isTrue();
+        padding.step();
+        await().until(replica.shard.files()::hasOldInline);
         maintainUntil(() -> ByteSearch.filesWith(replica.paths.raft(), SECRET).isEmpty());
         assertThat(replica.shard.files().hasOldInline()).isFalse();
     }

@@ -30,11 +30,13 @@ public final class InlineCopies {
     public record Segment(long first, long last, long bytes) {}
 
     /** @param writtenBytes of all entries up to the last inline one */
-    private record Period(long firstIndex, long firstNanos, long lastIndex, long writtenBytes) {}
+    private record Period(long firstNanos, long lastIndex, long writtenBytes) {}
 
     private final long closingBytes;
     private final Deque<Period> periods = new ArrayDeque<>();
     private @Nullable Period due;
+    private long expiredIndex = -1;
+    private long lastIndex = -1;
     private long writtenBytes;
     private long logBytes;
 
@@ -47,8 +49,9 @@ public final class InlineCopies {
      * Records the last entry at the start. Any entry up to there may have a copy. It needs no padding from this replica,
      * which can lead only in a new term, and each term begins a new segment.
      */
-    public synchronized void recovered(long lastIndex, long nowNanos) {
-        periods.add(new Period(-1, nowNanos, lastIndex, -closingBytes));
+    public synchronized void recovered(long raftIndex, long nowNanos) {
+        lastIndex = raftIndex;
+        periods.add(new Period(nowNanos, lastIndex, -closingBytes));
     }
 
     /** Returns whether an entry of this size may have its payload inline. */
@@ -63,32 +66,34 @@ public final class InlineCopies {
         if (!isInline) {
             return;
         }
-        Period newest = periods.peekLast();
-        if (newest == null || nowNanos - newest.firstNanos() >= PERIOD_NANOS) {
-            advance(Long.MIN_VALUE, nowNanos);
-            periods.add(new Period(raftIndex, nowNanos, raftIndex, writtenBytes));
-        } else {
-            periods.removeLast();
-            long lastIndex = Math.max(newest.lastIndex(), raftIndex); // the log may have been truncated
-            periods.add(new Period(newest.firstIndex(), newest.firstNanos(), lastIndex, writtenBytes));
-        }
+        lastIndex = Math.max(lastIndex, raftIndex); // the log may have been truncated
+        advance(nowNanos);
+        boolean isNewPeriod = periods.isEmpty() || nowNanos - periods.getLast().firstNanos() >= PERIOD_NANOS;
+        periods.add(new Period(isNewPeriod ? nowNanos : periods.removeLast().firstNanos(), lastIndex, writtenBytes));
     }
 
-    /** Makes the copies up to an index due now. Returns an index below which the log must be purged to remove them. */
-    public synchronized long expire(long raftIndex, long nowNanos) {
-        advance(raftIndex, nowNanos);
+    /**
+     * Makes the copies up to an entry of the log due now, and at the first call for that entry also the later ones. Returns
+     * an index below which the log must be purged to remove the former.
+     */
+    public synchronized long expire(long raftIndex) {
+        if (raftIndex > expiredIndex && !periods.isEmpty()) {
+            due = periods.getLast();
+            periods.clear();
+        }
+        expiredIndex = Math.max(expiredIndex, raftIndex);
         return due == null ? 0 : Math.min(raftIndex, due.lastIndex()) + 1;
     }
 
     /** Returns the last entry whose copy is due; -1: there is none. */
     public synchronized long lastDue(long nowNanos) {
-        advance(Long.MIN_VALUE, nowNanos);
+        advance(nowNanos);
         return due == null ? -1 : due.lastIndex();
     }
 
     /** Returns the size of the entries that must still follow the due copies. */
     public synchronized long missingPaddingBytes(long nowNanos) {
-        advance(Long.MIN_VALUE, nowNanos);
+        advance(nowNanos);
         return due == null ? 0 : Math.max(0, due.writtenBytes() + closingBytes - writtenBytes);
     }
 
@@ -111,10 +116,8 @@ public final class InlineCopies {
         return -1;
     }
 
-    private void advance(long expiredIndex, long nowNanos) {
-        while (!periods.isEmpty()
-                && (periods.getFirst().firstIndex() <= expiredIndex
-                        || nowNanos - periods.getFirst().firstNanos() >= MAX_AGE.toNanos())) {
+    private void advance(long nowNanos) {
+        while (!periods.isEmpty() && nowNanos - periods.getFirst().firstNanos() >= MAX_AGE.toNanos()) {
             due = periods.removeFirst();
         }
     }

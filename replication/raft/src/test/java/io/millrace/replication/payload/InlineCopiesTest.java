@@ -71,19 +71,27 @@ class InlineCopiesTest {
 
     @Test
     void anErasureWaitsOnlyForEarlierCopies() {
-        assertThat(copies.expire(5, 0)).isZero();
+        assertThat(copies.expire(5)).isZero();
         copies.add(7, 100, true, 0);
-        assertThat(copies.expire(9, 0)).isEqualTo(8);
+        assertThat(copies.expire(9)).isEqualTo(8);
         copies.add(10, 100, true, 0);
-        assertThat(copies.expire(9, 0)).isEqualTo(8);
+        assertThat(copies.expire(9)).isEqualTo(8);
         assertThat(copies.missingPaddingBytes(0)).isEqualTo(SEGMENT - 100);
+    }
+
+    @Test
+    void anErasureCoversCopiesThatReplaceTruncatedOnes() {
+        copies.add(100, 100, true, 0);
+        copies.add(90, 100, true, 0);
+
+        assertThat(copies.expire(95)).isEqualTo(96);
     }
 
     @Test
     void anyEntryFromBeforeAStartMayBeACopy() {
         copies.recovered(20, 0);
 
-        assertThat(copies.expire(9, 0)).isEqualTo(10);
+        assertThat(copies.expire(9)).isEqualTo(10);
         assertThat(copies.lastDue(0)).isEqualTo(20);
         assertThat(copies.missingPaddingBytes(0)).isZero();
     }

@@ -12,7 +12,7 @@ class PayloadFsyncTest {
     @Test
     void theCallerCanFsyncTheHeaderWhileThePayloadIsFsynced() {
         CompletableFuture<Void> disk = new CompletableFuture<>();
-        CompletableFuture<Void> flushed = new PayloadFsync(0, disk::join).start(true);
+        CompletableFuture<Void> flushed = new PayloadFsync(0, disk::join).start();
         assertThat(flushed).isNotDone();
 
         disk.complete(null);
