@@ -80,7 +80,7 @@ final class DeletingCommandsTest {
             "backup status, backup list, backup create, backup verify, backup restore, backup init",
             "mirror create, mirror list, mirror describe, mirror alter, mirror pause, mirror resume, mirror verify",
             "mirror promote, cluster status, cluster can-stop, cluster broker, cluster history, cluster add",
-            "cluster finalize, cluster secure");
+            "cluster init, cluster finalize, cluster secure");
 
     @Test
     void everyCommandIsClassified() {

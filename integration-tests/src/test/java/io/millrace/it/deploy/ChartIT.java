@@ -98,8 +98,11 @@ final class ChartIT {
         shell.run("helm install " + release + " ./" + release + " -f released.yaml");
         JsonNode before = installed(release);
 
-        assertThat(shell.run(upgrade(release, options + " --set rackFromNode=true")))
-                .doesNotContain("WARNING");
+        String notes = shell.run(upgrade(release, options + " --set rackFromNode=true"));
+        // The first chart had no certificates, so its outside addresses are open.
+        assertThat(notes.lines().filter(line -> line.contains("WARNING")))
+                .hasSize(options.contains("security=off") ? 1 : 0)
+                .allMatch(warning -> warning.contains("without authentication"));
         JsonNode after = installed(release);
         for (String path : List.of(
                 "/metadata/uid",
