@@ -1,4 +1,4 @@
-# Removes line numbers, parameter names and throws clauses from generated classes and from libraries other than gRPC, which saves a tenth of the client's jar. Stack traces keep the names of their classes and methods.
+# Removes line numbers and other metadata from generated classes and from libraries other than gRPC, which saves a seventh of the client's jar. Stack traces keep the names of their classes and methods.
 -dontshrink
 -dontoptimize
 -forceprocessing
@@ -6,5 +6,6 @@
 -dontwarn
 -ignorewarnings
 -keep class ** { *; }
--keepattributes *Annotation*,Signature,InnerClasses,EnclosingMethod,Record,PermittedSubclasses,NestHost,NestMembers
+# pom.xml adds the attributes that reflection needs, for the libraries that use it.
+-keepattributes Record,PermittedSubclasses,NestHost,NestMembers
 -libraryjars <java.home>/jmods/java.base.jmod(!**.jar;!module-info.class)

@@ -483,12 +483,23 @@
             </goals>
             <configuration>
               <target>
+                <!-- Nothing that the client uses reads the annotations or the generic types of these classes. -->
                 <java classname="proguard.ProGuard" classpathref="maven.plugin.classpath" fork="true" failonerror="true">
                   <jvmarg value="-Xmx1500m"/>
                   <jvmarg value="-XX:TieredStopAtLevel=1"/>
                   <arg value="@${project.basedir}/lines.pro"/>
                   <arg value="-injars"/>
-                  <arg value="${project.build.directory}/client-whole.jar(!io/millrace/shaded/io/grpc/**,io/millrace/shaded/**)"/>
+                  <arg value="${project.build.directory}/client-whole.jar(io/millrace/shaded/v1/**,io/millrace/shaded/com/google/protobuf/**,io/millrace/shaded/com/google/common/**)"/>
+                  <arg value="-outjars"/>
+                  <arg value="${project.build.directory}/client-plain.jar"/>
+                </java>
+                <java classname="proguard.ProGuard" classpathref="maven.plugin.classpath" fork="true" failonerror="true">
+                  <jvmarg value="-Xmx1500m"/>
+                  <jvmarg value="-XX:TieredStopAtLevel=1"/>
+                  <arg value="@${project.basedir}/lines.pro"/>
+                  <arg value="-keepattributes *Annotation*,Signature,InnerClasses,EnclosingMethod"/>
+                  <arg value="-injars"/>
+                  <arg value="${project.build.directory}/client-whole.jar(!io/millrace/shaded/v1/**,!io/millrace/shaded/com/google/protobuf/**,!io/millrace/shaded/com/google/common/**,!io/millrace/shaded/io/grpc/**,io/millrace/shaded/**)"/>
                   <arg value="-outjars"/>
                   <arg value="${project.build.directory}/client-libraries.jar"/>
                 </java>
@@ -496,6 +507,8 @@
                   <jvmarg value="-Xmx1500m"/>
                   <jvmarg value="-XX:TieredStopAtLevel=1"/>
                   <arg value="@${project.basedir}/shrink.pro"/>
+                  <arg value="-injars"/>
+                  <arg value="${project.build.directory}/client-plain.jar"/>
                   <arg value="-injars"/>
                   <arg value="${project.build.directory}/client-libraries.jar"/>
                   <arg value="-injars"/>

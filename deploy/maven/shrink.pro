@@ -1,7 +1,8 @@
-# Takes out of the client's jar what the client never calls, and names of local variables. Nothing is renamed, so stack traces stay readable.
+# Takes out of the client's jar what the client never calls, and names of local variables. Only the members of generated classes are renamed, so stack traces stay readable.
 -dontoptimize
 -forceprocessing
--keep,allowshrinking class ** { *; }
+-keep,allowshrinking class !io.millrace.shaded.v1.**,** { *; }
+-keepnames class io.millrace.shaded.v1.**
 -dontnote
 # Optional parts of gRPC, Netty and Guava refer to libraries that are not there.
 -dontwarn
