@@ -3,6 +3,14 @@ package io.millrace.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import java.util.stream.IntStream;
+import io.millrace.v1.ReadRequest;
+import io.millrace.v1.ErrorDetail;
+import io.millrace.v1.ErrorCode;
+import io.grpc.stub.BlockingClientCall;
+import io.grpc.StatusException;
+import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
@@ -142,6 +150,39 @@ final class FlowControlTest {
                     .untilAsserted(() -> assertThat(figure(broker, "millrace_inflight_bytes{lane=\"read\"}"))
                             .isZero());
         }
+    }
+
+    @Test
+    void streamsAreRefusedWhenTheirStateDoesNotFit() throws Exception {
+        try (TestBroker broker = TestBroker.start(directory, "limits.bytes-in-flight=8MiB")) {
+            broker.createTopic("wide", 2_000);
+            ReadRequest.Builder wide = ReadRequest.newBuilder();
+            wide.getBaseBuilder().setTopic("wide");
+            ReadRequest.Builder filtered = wide.clone();
+            filtered.getBaseBuilder().addPartitions(0).addWhereBuilder().setKey("k").addAllValues(
+                    IntStream.range(0, 5_000).mapToObj(i -> ByteString.copyFromUtf8("value-" + i)).toList());
+
+            assertThat(openUntilRefused(broker, wide.build())).contains("2000 partitions");
+            assertThat(openUntilRefused(broker, filtered.build())).contains("filter values");
+        }
+    }
+
+    /** Returns the message of the refusal, after all streams have ended. */
+    private static String openUntilRefused(TestBroker broker, ReadRequest request) throws Exception {
+        List<BlockingClientCall<?, SubscribeResponse>> open = new ArrayList<>();
+        StatusException refusal = catchThrowableOfType(StatusException.class, () -> {
+            while (open.size() < 100) {
+                open.add(FetchServiceGrpc.newBlockingV2Stub(broker.channel()).read(request));
+                open.get(open.size() - 1).read();
+            }
+        });
+        assertThat(open).hasSizeBetween(3, 99);
+        assertThat(figure(broker, "millrace_inflight_bytes{lane=\"stream\"}")).isBetween(1e6, 12e6);
+        open.forEach(stream -> stream.cancel("the test has ended", null));
+        await().until(() -> figure(broker, "millrace_inflight_bytes{lane=\"stream\"}") == 0);
+        ErrorDetail detail = TestBroker.detail(refusal.getStatus().asRuntimeException(refusal.getTrailers()));
+        assertThat(detail.getCode()).isEqualTo(ErrorCode.OVERLOADED);
+        return detail.getMessage();
     }
 
     /** A broker with memory for about three answers, and the records for them. */

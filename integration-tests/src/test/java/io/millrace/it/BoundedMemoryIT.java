@@ -2,6 +2,13 @@ package io.millrace.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.v1.SubscribeResponse;
+import io.millrace.v1.ReadRequest;
+import io.millrace.testing.TestSize;
+import io.millrace.testing.AlsoNightly;
+import io.millrace.it.cluster.Vitals;
+import io.grpc.netty.NettyChannelBuilder;
+import com.google.common.collect.Streams;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.stub.ClientCallStreamObserver;
@@ -39,6 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
 class BoundedMemoryIT {
     private static final Duration LOAD = Duration.ofSeconds(10);
     private static final int STALLED_CONSUMERS = 4;
+    private static final int STALLED_STREAMS = 200;
     private static final int REQUESTS_EACH = 200;
 
     @Test
@@ -89,6 +97,58 @@ class BoundedMemoryIT {
             }
         } finally {
             channels.forEach(ManagedChannel::shutdownNow);
+        }
+    }
+
+    /** The resident memory includes the direct buffers. The large size replays 1 GB, and then 9 GB more. */
+    @Test
+    @AlsoNightly
+    void memoryIsFlatWhileReplaysRunBesideStalledStreams(@TempDir Path directory) throws Exception {
+        int records = 32_000;
+        int replays = TestSize.of(2, 32);
+        try (ForkedBroker broker = ForkedBroker.in(directory)
+                        .heap("256m")
+                        .environment(Map.of("MILLRACE_JAVA_OPTS", "-XX:+AlwaysPreTouch"))
+                        .start();
+                MillraceClient client = Millrace.connect(broker.bootstrap())) {
+            client.admin().createTopic(NewTopic.of("replayed", 6));
+            try (Producer producer = client.newProducer()) {
+                for (int i = 0; i < records; i++) {
+                    var unused = producer.send(ProducerRecord.of("replayed", new byte[1_000]));
+                }
+            }
+            ReadRequest.Builder request = ReadRequest.newBuilder();
+            request.getBaseBuilder().setTopic("replayed").setStopAtEnd(true);
+            ManagedChannel fast = ManagedChannelBuilder.forTarget(broker.bootstrap()).usePlaintext().build();
+            ManagedChannel narrow = NettyChannelBuilder.forTarget(broker.bootstrap()).flowControlWindow(64 << 10).usePlaintext().build();
+            try {
+                replay(fast, request.build(), replays, records);
+                Vitals alone = Vitals.of(broker.process().pid());
+                for (int i = 0; i < STALLED_STREAMS; i++) {
+                    FetchServiceGrpc.newBlockingV2Stub(narrow).read(request.build()).read();
+                }
+                replay(fast, request.build(), replays, records);
+                Vitals early = Vitals.of(broker.process().pid());
+                replay(fast, request.build(), 8 * replays, records);
+                Vitals late = Vitals.of(broker.process().pid());
+
+                System.out.printf("alone: %s; beside stalled streams: %s; at the end: %s%n", alone, early, late);
+                assertThat(Files.readString(broker.log())).doesNotContain("OutOfMemoryError");
+                assertThat(late.heapBytes()).isLessThan(alone.heapBytes() + (24 << 20));
+                assertThat(late.residentBytes())
+                        .isLessThan(early.residentBytes() + early.residentBytes() / 8)
+                        .isLessThan(alone.residentBytes() + alone.residentBytes() / 4);
+            } finally {
+                fast.shutdownNow();
+                narrow.shutdownNow();
+            }
+        }
+    }
+
+    private static void replay(ManagedChannel channel, ReadRequest request, int times, int records) {
+        for (int i = 0; i < times; i++) {
+            var responses = FetchServiceGrpc.newBlockingStub(channel).withDeadlineAfter(Duration.ofSeconds(25)).read(request);
+            assertThat(Streams.stream(responses).mapToInt(SubscribeResponse::getRecordsCount).sum()).isEqualTo(records);
         }
     }
 

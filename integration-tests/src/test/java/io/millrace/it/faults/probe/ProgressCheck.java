@@ -34,6 +34,7 @@ public final class ProgressCheck implements AutoCloseable {
     private final Testbed testbed;
     private final String name;
     private final int broker;
+    private final StreamBurst streams;
     private final List<Runner> runners = new ArrayList<>();
 
     /** Waits until the cluster can lose any broker, and creates the topic and its queue. */
@@ -47,6 +48,7 @@ public final class ProgressCheck implements AutoCloseable {
                 "the queue of the probes",
                 () -> testbed.client().queues().createIfAbsent(name, name, true, QueueSettings.DEFAULT));
         broker = cluster.awaitLeader(name, 0);
+        streams = new StreamBurst(cluster, name + "-streams", broker);
     }
 
     /** Returns the leader of the partition. The AMQP probes connect to it. */
@@ -91,13 +93,14 @@ public final class ProgressCheck implements AutoCloseable {
 
     /**
      * Waits until each probe has completed a round trip that began at least {@code hold} from now, and stops the probes.
-     * It fails as soon as a probe has paused for too long.
+     * Many streams start meanwhile, and have to succeed too. It fails as soon as a probe has paused for too long.
      */
     public void awaitProgress(Duration hold) {
         long dueNanos = System.nanoTime() + hold.toNanos();
+        streams.start();
         Waits.eventually("progress during the fault")
                 .failFast(this::checkPauses)
-                .until(() -> runners.stream().allMatch(runner -> runner.hasWorkedSince(dueNanos)));
+                .until(() -> streams.haveAllStarted() && runners.stream().allMatch(runner -> runner.hasWorkedSince(dueNanos)));
         checkPauses();
         testbed.journal().note("PROGRESS during the fault; longest pauses in ms: " + pauses());
         close();
@@ -134,6 +137,7 @@ public final class ProgressCheck implements AutoCloseable {
 
     @Override
     public void close() {
+        streams.close();
         runners.forEach(runner -> runner.thread.close());
     }
 
