@@ -15,6 +15,13 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noFields;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.leader.PeerHandlers;
+import io.millrace.broker.metadata.routing.Router;
+import io.millrace.broker.forward.queue.QueueRouter;
+import io.millrace.broker.forward.CoordinatorSurvey;
+import io.millrace.broker.forward.Forwarding;
+import com.tngtech.archunit.core.domain.JavaCodeUnitReference;
+import com.tngtech.archunit.core.domain.JavaCodeUnit;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaCall;
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -647,6 +654,51 @@ class ArchitectureTest {
         }
         assertThat(naming).isEmpty();
     }
+
+    /** With all threads of that pool waiting at two brokers, neither could answer the other. */
+    @ArchTest
+    static void noHandlerOfAPeerWaitsForTheSamePoolOfAnotherBroker(JavaClasses classes) {
+        Set<String> registrations = Set.of("PeerHandlers.register", "PeerHandlers.registerAsync");
+        Set<String> waits = Set.of("Router.await", "Changes.make", "PlacementChanges.make");
+        // These wait only for this broker, or on another thread.
+        Set<String> harmless = Set.of("Router.awaitLocal", "ShardCommands.here", "ShardCalls.bumping");
+        List<JavaCodeUnit> registering = classes.get(PeerHandlers.class).getMethods().stream()
+                .filter(method -> registrations.contains(CallPaths.name(method)))
+                .flatMap(method -> method.getCallsOfSelf().stream())
+                .map(JavaCall::getOrigin)
+                .distinct()
+                .toList();
+
+        assertThat(registering).isNotEmpty();
+        assertThat(registering.stream()
+                        .flatMap(CallPaths::callsOf)
+                        .filter(call -> call.isDeclaredInLambda() || call instanceof JavaCodeUnitReference<?>)
+                        .flatMap(handler -> CallPaths.find(
+                                Stream.of(handler),
+                                method -> waits.contains(CallPaths.name(method)),
+                                method -> harmless.contains(CallPaths.name(method)))
+                                .stream()))
+                .as("handlers that need PeerHandlers.registerNested")
+                .isEmpty();
+    }
+
+    /** Only an operator's lists and queue operations may hold a thread while they wait for the pool of forwarded calls. */
+    @ArchTest
+    static final ArchRule noThreadWaitsForAForwardedCall = noClasses()
+            .that(DescribedPredicate.describe(
+                    "use Forwarding or serve streams",
+                    type -> type.getPackageName().equals("io.millrace.broker.rpc.fetch")
+                            || type.isEquivalentTo(Forwarding.class)
+                            || type.getMethodCallsFromSelf().stream()
+                                    .anyMatch(call -> call.getTargetOwner().isEquivalentTo(Forwarding.class))))
+            .and()
+            .doNotBelongToAnyOf(QueueRouter.class, CoordinatorSurvey.class)
+            .should()
+            .callMethodWhere(DescribedPredicate.describe(
+                    "blocks on a call to another broker",
+                    call -> call.getTargetOwner().isEquivalentTo(Router.class)
+                            && Set.of("await", "call", "callBroker", "callBrokers").contains(call.getName())))
+            .because("many such calls would use up the pool while one broker is slow");
 
     @ArchTest
     static final ArchRule noPackageCycles =

@@ -14,8 +14,8 @@ import java.util.stream.Stream;
 final class CallPaths {
     private CallPaths() {}
 
-    /** Returns the shortest path from one of these calls to a method, if there is any. */
-    static Optional<String> find(Stream<JavaCodeUnitAccess<?>> calls, Predicate<JavaCodeUnit> isGoal) {
+    /** Returns the shortest path from one of these calls to a goal, if there is any that avoids the harmless methods. */
+    static Optional<String> find(Stream<JavaCodeUnitAccess<?>> calls, Predicate<JavaCodeUnit> isGoal, Predicate<JavaCodeUnit> isHarmless) {
         Map<JavaCodeUnit, String> paths = new HashMap<>();
         Queue<JavaCodeUnit> open = new ArrayDeque<>();
         calls.forEach(call -> follow(call, name(call.getOrigin()), paths, open));
@@ -24,7 +24,9 @@ final class CallPaths {
             if (isGoal.test(method)) {
                 return Optional.of(path);
             }
+            if (!isHarmless.test(method)) {
             callsOf(method).forEach(call -> follow(call, path, paths, open));
+}
         }
         return Optional.empty();
     }
@@ -43,7 +45,7 @@ final class CallPaths {
         });
     }
 
-    private static String name(JavaCodeUnit method) {
+    static String name(JavaCodeUnit method) {
         return method.getOwner().getSimpleName() + "." + method.getName();
     }
 }

@@ -76,7 +76,7 @@ final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
                 ServerCalls.asyncUnaryCall((request, responses) -> answer(
                         responses,
                         () -> calls().handlers()
-                                .call(method, request, new CallScope(executor, nanos::getAsLong, deadline())))));
+                                .serve(method, request, new CallScope(executor, nanos::getAsLong, deadline())))));
     }
 
     private <A> void answer(StreamObserver<A> responses, Supplier<CompletableFuture<A>> call) {

@@ -279,14 +279,6 @@ public final class Forwarding implements AutoCloseable {
         return new CallScope(Context.current().fixedContextExecutor(executor), router.clock(), deadlineNanos);
     }
 
-    /** Awaits {@link #send} to another broker. */
-    public <Q, A> A callBroker(int broker, MethodDescriptor<Q, A> method, Q request, long deadlineNanos) {
-        return router.await(
-                deadlineNanos,
-                scope -> router.atLeader(
-                        scope, target(router, broker), CallPolicy.ONCE, to -> send(to, method, request)));
-    }
-
     /**
      * Calls the client port of another broker, for the client that this thread serves. The future fails with the fault of
      * that broker, or because it did not respond.

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 public record GroupSettings(Partitions partitions, ShardCommands commands, ShareGroups shares, RandomGenerator random) {
 
     void register() {
-        commands.router().handlers().register(PeerServiceGrpc.getGroupSettingsMethod(), this::handle);
+        commands.router().handlers().registerNested(PeerServiceGrpc.getGroupSettingsMethod(), this::handle);
     }
 
     /** Returns the settings that were set; none if the group does not exist. */

@@ -22,7 +22,7 @@ import java.util.UUID;
  */
 public record ShareCopies(ClassicGroups classic) {
     void register() {
-        classic.commands().router().handlers().register(PeerServiceGrpc.getCopyShareGroupMethod(), this::handle);
+        classic.commands().router().handlers().registerNested(PeerServiceGrpc.getCopyShareGroupMethod(), this::handle);
     }
 
     /** As {@link ShareGroups#copy}. Creates the group if necessary. */

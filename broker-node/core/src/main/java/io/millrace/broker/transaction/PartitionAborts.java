@@ -30,7 +30,7 @@ public record PartitionAborts(
         TransactionCoordinator coordinator, Partitions partitions, Router router, LongSupplier nanos) {
     /** Registers the handler that runs at the leader of the home shard. */
     public void register() {
-        router.handlers().register(PeerServiceGrpc.getAbortOpenTransactionMethod(), this::handle);
+        router.handlers().registerNested(PeerServiceGrpc.getAbortOpenTransactionMethod(), this::handle);
     }
 
     /**

@@ -1,5 +1,7 @@
 package io.millrace.broker.leader;
 
+import java.util.concurrent.Executor;
+import java.util.Set;
 import io.grpc.MethodDescriptor;
 import io.millrace.error.ErrorCode;
 import io.millrace.protocol.Faults;
@@ -13,6 +15,8 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class PeerHandlers {
     private final Map<String, AsyncHandler<?, ?>> handlers = new ConcurrentHashMap<>();
+    private final Set<String> nested = ConcurrentHashMap.newKeySet();
+    private volatile Executor nestedPool = Runnable::run;
     private volatile boolean isComplete;
 
     /** Answers a call. May block until the deadline, and throw {@link io.millrace.error.FaultException}. */
@@ -31,6 +35,20 @@ public final class PeerHandlers {
                 (request, scope) -> CompletableFuture.completedFuture(handler.handle(request, scope.deadlineNanos())));
     }
 
+    /**
+     * As {@link #register}, for a handler that waits for calls to other brokers. It runs on a pool of its own, since those calls
+     * need the threads of the other handlers. Such handlers must not call each other in a cycle.
+     */
+    public <Q, A> void registerNested(MethodDescriptor<Q, A> method, Handler<Q, A> handler) {
+        nested.add(method.getFullMethodName());
+        register(method, handler);
+    }
+
+    /** Sets the pool for {@link #registerNested}. */
+    public void runNestedOn(Executor pool) {
+        nestedPool = pool;
+    }
+
     public <Q, A> void registerAsync(MethodDescriptor<Q, A> method, AsyncHandler<Q, A> handler) {
         if (handlers.putIfAbsent(method.getFullMethodName(), handler) != null) {
             throw new IllegalStateException(method.getFullMethodName() + " already has a handler");
@@ -43,6 +61,13 @@ public final class PeerHandlers {
      */
     public void complete() {
         isComplete = true;
+    }
+
+    /** As {@link #call}, for a call that another broker has sent. */
+    public <Q, A> CompletableFuture<A> serve(MethodDescriptor<Q, A> method, Q request, CallScope scope) {
+        return nested.contains(method.getFullMethodName())
+                ? new CallScope(nestedPool, scope.clock(), scope.deadlineNanos()).start(() -> call(method, request, scope))
+                : call(method, request, scope);
     }
 
     /** Starts the handler of a method on the calling thread, which it may block. */

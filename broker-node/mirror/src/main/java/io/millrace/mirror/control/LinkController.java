@@ -71,10 +71,10 @@ public final class LinkController implements AutoCloseable {
         this.positionsAges = metrics.gauges(
                 "millrace.mirror.positions.age.seconds", "Time since a link last copied the offsets of all its groups");
         PeerHandlers handlers = services.commands().router().handlers();
-        handlers.register(PeerServiceGrpc.getDescribeLinkMethod(), (request, deadline) -> describe(request));
-        handlers.register(PeerServiceGrpc.getPromoteTopicsMethod(), (request, deadline) -> promote(request));
-        handlers.register(PeerServiceGrpc.getFailoverWarningsMethod(), (request, deadline) -> warnings(request));
-        handlers.register(PeerServiceGrpc.getExpectedTopicsMethod(), (request, deadline) -> expected(request));
+        handlers.registerNested(PeerServiceGrpc.getDescribeLinkMethod(), (request, deadline) -> describe(request));
+        handlers.registerNested(PeerServiceGrpc.getPromoteTopicsMethod(), (request, deadline) -> promote(request));
+        handlers.registerNested(PeerServiceGrpc.getFailoverWarningsMethod(), (request, deadline) -> warnings(request));
+        handlers.registerNested(PeerServiceGrpc.getExpectedTopicsMethod(), (request, deadline) -> expected(request));
     }
 
     public void start(PeriodicTasks tasks) {

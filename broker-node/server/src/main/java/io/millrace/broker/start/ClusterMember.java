@@ -257,6 +257,7 @@ final class ClusterMember implements ClusterRole {
                         membership.silentBrokers(),
                         built.calls()));
         BrokerMetrics.forwarded(host.metrics(), forwarding.traffic());
+        router.handlers().runNestedOn(parts.pool("peer-nested-calls", PEER_THREADS));
         ExecutorService requests = parts.pool("peer-requests", PEER_THREADS);
         PeriodicTasks checks = host.newTasks("cluster checks");
         ActiveMember member = parts.add(

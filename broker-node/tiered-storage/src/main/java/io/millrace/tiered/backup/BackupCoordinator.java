@@ -50,7 +50,7 @@ public final class BackupCoordinator implements AutoCloseable {
         this.cleanupThread = cleanupThread;
         services.router()
                 .handlers()
-                .register(PeerServiceGrpc.getManageBackupMethod(), (request, deadline) -> manage(request));
+                .registerNested(PeerServiceGrpc.getManageBackupMethod(), (request, deadline) -> manage(request));
     }
 
     /** Starts the periodic work. */
