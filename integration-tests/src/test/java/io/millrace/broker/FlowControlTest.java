@@ -1,26 +1,25 @@
 package io.millrace.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
-import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import java.util.stream.IntStream;
-import io.millrace.v1.ReadRequest;
-import io.millrace.v1.ErrorDetail;
-import io.millrace.v1.ErrorCode;
-import io.grpc.stub.BlockingClientCall;
-import io.grpc.StatusException;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.Compression;
 import io.millrace.testing.FullStage;
+import io.millrace.v1.ErrorCode;
+import io.millrace.v1.ErrorDetail;
 import io.millrace.v1.FetchPart;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchServiceGrpc;
+import io.millrace.v1.ReadRequest;
 import io.millrace.v1.StartPoint;
 import io.millrace.v1.SubscribeRequest;
 import io.millrace.v1.SubscribeResponse;
@@ -38,6 +37,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -159,8 +159,13 @@ final class FlowControlTest {
             ReadRequest.Builder wide = ReadRequest.newBuilder();
             wide.getBaseBuilder().setTopic("wide");
             ReadRequest.Builder filtered = wide.clone();
-            filtered.getBaseBuilder().addPartitions(0).addWhereBuilder().setKey("k").addAllValues(
-                    IntStream.range(0, 5_000).mapToObj(i -> ByteString.copyFromUtf8("value-" + i)).toList());
+            filtered.getBaseBuilder()
+                    .addPartitions(0)
+                    .addWhereBuilder()
+                    .setKey("k")
+                    .addAllValues(IntStream.range(0, 5_000)
+                            .mapToObj(i -> ByteString.copyFromUtf8("value-" + i))
+                            .toList());
 
             assertThat(openUntilRefused(broker, wide.build())).contains("2000 partitions");
             assertThat(openUntilRefused(broker, filtered.build())).contains("filter values");

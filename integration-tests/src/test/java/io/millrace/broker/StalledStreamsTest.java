@@ -4,14 +4,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.millrace.broker.fixture.TestBroker;
-import io.millrace.broker.fixture.UniqueName;
-import io.millrace.broker.fixture.TestCluster;
-import io.millrace.broker.fixture.Shared;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.BlockingClientCall;
+import io.millrace.broker.fixture.Shared;
+import io.millrace.broker.fixture.TestBroker;
+import io.millrace.broker.fixture.TestCluster;
+import io.millrace.broker.fixture.UniqueName;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.Compression;
 import io.millrace.testing.FullStage;
@@ -47,7 +47,8 @@ final class StalledStreamsTest {
     }
 
     @Test
-    void anErasedRecordDoesNotLeaveAStalledStream(@Shared TestCluster cluster, @UniqueName String topic) throws Exception {
+    void anErasedRecordDoesNotLeaveAStalledStream(@Shared TestCluster cluster, @UniqueName String topic)
+            throws Exception {
         TestBroker leader = cluster.broker(cluster.leader(1, cluster.createTopic(1, topic, 1), 0));
         // The first answer has this batch, which expands to several times the largest send window.
         BatchBuilder expanding = new BatchBuilder(1 << 20);
@@ -63,7 +64,9 @@ final class StalledStreamsTest {
         List<BlockingClientCall<?, SubscribeResponse>> streams = new ArrayList<>();
         List<List<Long>> offsets = new ArrayList<>();
         for (TestBroker broker : List.of(leader, cluster.broker(leader.id() % 3 + 1))) {
-            var stream = FetchServiceGrpc.newBlockingV2Stub(narrowChannel(broker)).withDeadlineAfter(Duration.ofMinutes(1)).read(request.build());
+            var stream = FetchServiceGrpc.newBlockingV2Stub(narrowChannel(broker))
+                    .withDeadlineAfter(Duration.ofMinutes(1))
+                    .read(request.build());
             List<Long> read = new ArrayList<>();
             while (read.isEmpty()) {
                 stream.read().getRecordsList().forEach(record -> read.add(record.getOffset()));
@@ -129,7 +132,10 @@ final class StalledStreamsTest {
 
     private static void write(TestBroker leader, String topic, ByteBuffer batch) {
         try (ProduceCall writer = new ProduceCall(leader)) {
-            assertThat(writer.send(ProduceFetchTest.request(topic, 0, batch)).getResults(0).hasError()).isFalse();
+            assertThat(writer.send(ProduceFetchTest.request(topic, 0, batch))
+                            .getResults(0)
+                            .hasError())
+                    .isFalse();
         }
     }
 
@@ -138,6 +144,8 @@ final class StalledStreamsTest {
                 .setTopic(topic)
                 .setKey(ByteString.copyFromUtf8(ERASED))
                 .build();
-        assertThat(broker.admin().withDeadlineAfter(Duration.ofMinutes(1)).eraseRecords(request)).toIterable().anyMatch(EraseRecordsResponse::hasReceipt);
+        assertThat(broker.admin().withDeadlineAfter(Duration.ofMinutes(1)).eraseRecords(request))
+                .toIterable()
+                .anyMatch(EraseRecordsResponse::hasReceipt);
     }
 }

@@ -2,15 +2,10 @@ package io.millrace.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.v1.SubscribeResponse;
-import io.millrace.v1.ReadRequest;
-import io.millrace.testing.TestSize;
-import io.millrace.testing.AlsoNightly;
-import io.millrace.it.cluster.Vitals;
-import io.grpc.netty.NettyChannelBuilder;
 import com.google.common.collect.Streams;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
+import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import io.millrace.client.Millrace;
@@ -19,11 +14,16 @@ import io.millrace.client.NewTopic;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.it.cluster.ForkedBroker;
+import io.millrace.it.cluster.Vitals;
+import io.millrace.testing.AlsoNightly;
 import io.millrace.testing.FullStage;
+import io.millrace.testing.TestSize;
 import io.millrace.v1.FetchPart;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
 import io.millrace.v1.FetchServiceGrpc;
+import io.millrace.v1.ReadRequest;
+import io.millrace.v1.SubscribeResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -119,13 +119,20 @@ class BoundedMemoryIT {
             }
             ReadRequest.Builder request = ReadRequest.newBuilder();
             request.getBaseBuilder().setTopic("replayed").setStopAtEnd(true);
-            ManagedChannel fast = ManagedChannelBuilder.forTarget(broker.bootstrap()).usePlaintext().build();
-            ManagedChannel narrow = NettyChannelBuilder.forTarget(broker.bootstrap()).flowControlWindow(64 << 10).usePlaintext().build();
+            ManagedChannel fast = ManagedChannelBuilder.forTarget(broker.bootstrap())
+                    .usePlaintext()
+                    .build();
+            ManagedChannel narrow = NettyChannelBuilder.forTarget(broker.bootstrap())
+                    .flowControlWindow(64 << 10)
+                    .usePlaintext()
+                    .build();
             try {
                 replay(fast, request.build(), replays, records);
                 Vitals alone = Vitals.of(broker.process().pid());
                 for (int i = 0; i < STALLED_STREAMS; i++) {
-                    FetchServiceGrpc.newBlockingV2Stub(narrow).read(request.build()).read();
+                    FetchServiceGrpc.newBlockingV2Stub(narrow)
+                            .read(request.build())
+                            .read();
                 }
                 replay(fast, request.build(), replays, records);
                 Vitals early = Vitals.of(broker.process().pid());
@@ -147,8 +154,13 @@ class BoundedMemoryIT {
 
     private static void replay(ManagedChannel channel, ReadRequest request, int times, int records) {
         for (int i = 0; i < times; i++) {
-            var responses = FetchServiceGrpc.newBlockingStub(channel).withDeadlineAfter(Duration.ofSeconds(25)).read(request);
-            assertThat(Streams.stream(responses).mapToInt(SubscribeResponse::getRecordsCount).sum()).isEqualTo(records);
+            var responses = FetchServiceGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(Duration.ofSeconds(25))
+                    .read(request);
+            assertThat(Streams.stream(responses)
+                            .mapToInt(SubscribeResponse::getRecordsCount)
+                            .sum())
+                    .isEqualTo(records);
         }
     }
 

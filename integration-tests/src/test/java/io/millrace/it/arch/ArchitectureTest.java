@@ -15,17 +15,12 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noFields;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.broker.leader.PeerHandlers;
-import io.millrace.broker.metadata.routing.Router;
-import io.millrace.broker.forward.queue.QueueRouter;
-import io.millrace.broker.forward.CoordinatorSurvey;
-import io.millrace.broker.forward.Forwarding;
-import com.tngtech.archunit.core.domain.JavaCodeUnitReference;
-import com.tngtech.archunit.core.domain.JavaCodeUnit;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaCall;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaCodeUnit;
+import com.tngtech.archunit.core.domain.JavaCodeUnitReference;
 import com.tngtech.archunit.core.domain.JavaMethod;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ImportOption;
@@ -40,10 +35,15 @@ import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.controller.Controller;
+import io.millrace.broker.forward.CoordinatorSurvey;
+import io.millrace.broker.forward.Forwarding;
+import io.millrace.broker.forward.queue.QueueRouter;
+import io.millrace.broker.leader.PeerHandlers;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Formats.Capability;
 import io.millrace.broker.metadata.replica.MetadataShard;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.text.Addresses;
 import io.millrace.time.Backoff;
 import java.io.File;
@@ -697,7 +697,8 @@ class ArchitectureTest {
             .callMethodWhere(DescribedPredicate.describe(
                     "blocks on a call to another broker",
                     call -> call.getTargetOwner().isEquivalentTo(Router.class)
-                            && Set.of("await", "call", "callBroker", "callBrokers").contains(call.getName())))
+                            && Set.of("await", "call", "callBroker", "callBrokers")
+                                    .contains(call.getName())))
             .because("many such calls would use up the pool while one broker is slow");
 
     @ArchTest

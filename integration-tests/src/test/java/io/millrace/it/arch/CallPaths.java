@@ -15,7 +15,8 @@ final class CallPaths {
     private CallPaths() {}
 
     /** Returns the shortest path from one of these calls to a goal, if there is any that avoids the harmless methods. */
-    static Optional<String> find(Stream<JavaCodeUnitAccess<?>> calls, Predicate<JavaCodeUnit> isGoal, Predicate<JavaCodeUnit> isHarmless) {
+    static Optional<String> find(
+            Stream<JavaCodeUnitAccess<?>> calls, Predicate<JavaCodeUnit> isGoal, Predicate<JavaCodeUnit> isHarmless) {
         Map<JavaCodeUnit, String> paths = new HashMap<>();
         Queue<JavaCodeUnit> open = new ArrayDeque<>();
         calls.forEach(call -> follow(call, name(call.getOrigin()), paths, open));
@@ -25,8 +26,8 @@ final class CallPaths {
                 return Optional.of(path);
             }
             if (!isHarmless.test(method)) {
-            callsOf(method).forEach(call -> follow(call, path, paths, open));
-}
+                callsOf(method).forEach(call -> follow(call, path, paths, open));
+            }
         }
         return Optional.empty();
     }

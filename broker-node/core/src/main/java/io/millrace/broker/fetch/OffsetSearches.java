@@ -49,14 +49,6 @@ public final class OffsetSearches<Q, A> {
                 : anyDue().thenComposeAsync(due -> start(executor), executor);
     }
 
-    /** As {@link #start}, but blocks. */
-    public List<A> await() {
-        while (!advance()) {
-            anyDue().join();
-        }
-        return answers;
-    }
-
     /** Completes within {@link BlockPendingException#RETRY_NANOS}. */
     private CompletableFuture<?> anyDue() {
         return CompletableFuture.anyOf(waiting.values().toArray(CompletableFuture<?>[]::new));

@@ -68,6 +68,8 @@ final class OffsetSearchesTest {
     void anOutageIsNotAwaited() {
         outage = "it is down";
 
-        assertThat(searches.await()).hasSameSizeAs(queries).containsOnly(FAILED);
+        assertThat(searches.start(tasks::add).getNow(List.of()))
+                .hasSameSizeAs(queries)
+                .containsOnly(FAILED);
     }
 }

@@ -1,13 +1,13 @@
 package io.millrace.broker.leader;
 
-import java.util.concurrent.Executor;
-import java.util.Set;
 import io.grpc.MethodDescriptor;
 import io.millrace.error.ErrorCode;
 import io.millrace.protocol.Faults;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 
 /**
  * This broker's handlers for the unary calls of {@code peer.proto}. Each feature registers its own while the broker
@@ -66,7 +66,8 @@ public final class PeerHandlers {
     /** As {@link #call}, for a call that another broker has sent. */
     public <Q, A> CompletableFuture<A> serve(MethodDescriptor<Q, A> method, Q request, CallScope scope) {
         return nested.contains(method.getFullMethodName())
-                ? new CallScope(nestedPool, scope.clock(), scope.deadlineNanos()).start(() -> call(method, request, scope))
+                ? new CallScope(nestedPool, scope.clock(), scope.deadlineNanos())
+                        .start(() -> call(method, request, scope))
                 : call(method, request, scope);
     }
 

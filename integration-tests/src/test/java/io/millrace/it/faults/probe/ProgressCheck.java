@@ -100,7 +100,8 @@ public final class ProgressCheck implements AutoCloseable {
         streams.start();
         Waits.eventually("progress during the fault")
                 .failFast(this::checkPauses)
-                .until(() -> streams.haveAllStarted() && runners.stream().allMatch(runner -> runner.hasWorkedSince(dueNanos)));
+                .until(() -> streams.haveAllStarted()
+                        && runners.stream().allMatch(runner -> runner.hasWorkedSince(dueNanos)));
         checkPauses();
         testbed.journal().note("PROGRESS during the fault; longest pauses in ms: " + pauses());
         close();

@@ -70,7 +70,13 @@ public record QueueRouter(
     <Q, A> A call(int broker, MethodDescriptor<Q, A> method, Q request, long deadlineNanos, Function<Q, A> here) {
         return broker == Forwarding.HERE
                 ? here.apply(request)
-                : router.await(deadlineNanos, scope -> router.atLeader(scope, Forwarding.target(router, broker), CallPolicy.ONCE, to -> others().send(to, method, request)));
+                : router.await(
+                        deadlineNanos,
+                        scope -> router.atLeader(
+                                scope,
+                                Forwarding.target(router, broker),
+                                CallPolicy.ONCE,
+                                to -> others().send(to, method, request)));
     }
 
     /** Groups distinct partitions by their chosen brokers, and calls these at the same time, once. Blocks. */

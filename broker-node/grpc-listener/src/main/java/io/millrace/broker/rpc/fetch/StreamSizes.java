@@ -12,8 +12,8 @@ final class StreamSizes {
 
     private static final int MAX_READ_BYTES = 2 << 20;
 
-    /** Each read at another broker takes a round trip. A larger answer would not fit Linux's socket buffer, and take two. */
-    private static final int MAX_REMOTE_READ_BYTES = 3 << 20;
+    /** Each read at another broker takes a round trip, or two if the kernel has its default socket buffers of 4 MiB. */
+    private static final int MAX_REMOTE_READ_BYTES = 6 << 20;
 
     private static final int MAX_MESSAGE_BYTES = 512 << 10;
 
@@ -31,12 +31,15 @@ final class StreamSizes {
         readBytes = (int) Longs.constrainToRange(8 * bytes, MIN_READ_BYTES, most);
     }
 
-    /** Notes that an answer was sent completely within this time. */
-    void sent(long bytes, long nanos) {
+    /**
+     * Notes that an answer was sent completely within this time. The ceiling rises slowly, because a wider window takes the
+     * next answer at once, however slow the client is.
+     */
+    void sent(long nanos) {
         if (nanos <= QUICK_NANOS) {
-            ceilingBytes = (int) Longs.constrainToRange(8 * bytes, ceilingBytes, MAX_REMOTE_READ_BYTES);
-        } else if (nanos > 2 * QUICK_NANOS) {
-            ceilingBytes = Math.max(MIN_READ_BYTES, ceilingBytes / 2);
+            ceilingBytes = Math.min(MAX_REMOTE_READ_BYTES, ceilingBytes + ceilingBytes / 4);
+        } else if (nanos > QUICK_NANOS * 3 / 2) {
+            ceilingBytes = Math.max(MIN_READ_BYTES, readBytes / 2);
         }
     }
 
