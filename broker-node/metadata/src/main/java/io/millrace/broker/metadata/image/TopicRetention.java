@@ -1,13 +1,22 @@
 package io.millrace.broker.metadata.image;
 
+import com.google.common.cache.CacheBuilder;
+import com.google.common.cache.CacheLoader;
+import com.google.common.cache.LoadingCache;
 import io.millrace.replication.state.Retention;
 import io.millrace.replication.state.expiry.WorkQueues;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.Collectors;
 
 /** The settings of a topic for the retention of its records. Pure. */
 public final class TopicRetention {
+    /** By the identity of a topic's queues. Each read of a partition needs these ids, and a topic may have thousands. */
+    private static final LoadingCache<Map<String, QueueEntry>, List<UUID>> WORK_QUEUES =
+            CacheBuilder.newBuilder().weakKeys().build(CacheLoader.from(TopicRetention::workQueueIds));
+
     private TopicRetention() {}
 
     /**
@@ -41,12 +50,15 @@ public final class TopicRetention {
         if (topic == null || topic.queues().isEmpty()) {
             return WorkQueues.NONE;
         }
-        return new WorkQueues(
-                topic.queues().values().stream()
-                        .filter(queue -> !queue.isOfShareGroup())
-                        .map(QueueEntry::id)
-                        .toList(),
-                image.has(Formats.Capability.COUNTED_TRIMS));
+        return new WorkQueues(WORK_QUEUES.getUnchecked(topic.queues()), image.has(Formats.Capability.COUNTED_TRIMS));
+    }
+
+    private static List<UUID> workQueueIds(Map<String, QueueEntry> queues) {
+        // WorkQueues copies the list of Stream.toList, but not this one.
+        return queues.values().stream()
+                .filter(queue -> !queue.isOfShareGroup())
+                .map(QueueEntry::id)
+                .collect(Collectors.toUnmodifiableList());
     }
 
     static long limit(TopicSetting setting, Map<String, String> set, long standard) {

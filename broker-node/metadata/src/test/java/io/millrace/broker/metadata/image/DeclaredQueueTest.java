@@ -26,6 +26,17 @@ final class DeclaredQueueTest {
     }
 
     @Test
+    void readsOfItsTopicShareOneListOfQueues() {
+        ClusterImage image = changed(QueueChanges.declare(FORMED, TOPIC, QUEUE));
+        UUID topic = Objects.requireNonNull(image.queueTopic(Namespace.DEFAULT.qualify("work")))
+                .id();
+
+        assertThat(TopicRetention.workQueues(image, topic).ids())
+                .containsExactly(QUEUE.id())
+                .isSameAs(TopicRetention.workQueues(image, topic).ids());
+    }
+
+    @Test
     void isLiveAtOnceAndCompletedByTheLeader() {
         ClusterImage image = changed(QueueChanges.declare(FORMED, TOPIC, QUEUE));
         Topic topic = Objects.requireNonNull(image.queueTopic(Namespace.DEFAULT.qualify("work")));
