@@ -87,13 +87,15 @@ class Schedule:
         workloads = [name for name in dict.fromkeys(("command", "sustained", *READINGS)) if table.turns(name)]
         # Even idle partitions cost CPU time, so the largest topic is created as late as possible.
         early = [turn for turn in table.turns() if turn.workload in READINGS and turn.history(None) != THOUSAND]
+        warmed = [name for name in workloads if name not in ("command", "memory")]
         for workload in workloads:
             turns = table.turns(workload)
             if workload in READINGS:
                 rounds.write_histories(early + turns, self.options.rounds)
                 early = []
-            if workload not in ("command", "memory"):
-                rounds.warm_up(turns, min(1, self.options.seconds), self.warm_up_seconds / len(workloads))
+            if workload in warmed:  # The first workload compiles most of the code, so it has half of the time.
+                share = 1 / min(2, len(warmed)) if workload == warmed[0] else 0.5 / (len(warmed) - 1)
+                rounds.warm_up(turns, min(1, self.options.seconds), self.warm_up_seconds * share)
             with self.notes.attempt(f"workload {workload}"):
                 self.summary.add(table, workload, self._sustain(rounds, turns) if workload == "sustained" else self._measure(rounds, turns))
 
