@@ -13,7 +13,6 @@ import java.util.function.BooleanSupplier;
  *     OVERLOADED
  * @param paceNanos the longest time for which a small entry waits to grow under load
  * @param paceBytes a smaller entry is small: it waits while another is in flight, unless it is a large part of a burst. A larger one never waits
- * @param watchers maximum number of watches on all partitions together
  * @param areCpusBusy whether {@code paceNanos} applies at the moment; must not block
  */
 public record ShardConfig(
@@ -24,10 +23,9 @@ public record ShardConfig(
         int queueRequests,
         long paceNanos,
         int paceBytes,
-        int watchers,
         BooleanSupplier areCpusBusy) {
     public static final ShardConfig DEFAULT =
-            new ShardConfig(4 << 20, 1000, 2, 256L << 20, 50_000, 32_000_000, 3 << 20, 100_000, () -> true);
+            new ShardConfig(4 << 20, 1000, 2, 256L << 20, 50_000, 32_000_000, 3 << 20, () -> true);
 
     public ShardConfig {
         if (entryBytes < 1
@@ -36,22 +34,13 @@ public record ShardConfig(
                 || queueBytes < 1
                 || queueRequests < 1
                 || paceNanos < 0
-                || paceBytes < 0
-                || watchers < 1) {
+                || paceBytes < 0) {
             throw new IllegalArgumentException("shard limits must be positive");
         }
     }
 
     public ShardConfig pacedWhile(BooleanSupplier busy) {
         return new ShardConfig(
-                entryBytes,
-                entryParts,
-                entriesInFlight,
-                queueBytes,
-                queueRequests,
-                paceNanos,
-                paceBytes,
-                watchers,
-                busy);
+                entryBytes, entryParts, entriesInFlight, queueBytes, queueRequests, paceNanos, paceBytes, busy);
     }
 }

@@ -43,7 +43,6 @@ public final class ShardRig implements AutoCloseable {
             ShardConfig.DEFAULT.queueRequests(),
             0,
             0,
-            ShardConfig.DEFAULT.watchers(),
             () -> true);
 
     public static final UUID TOPIC = new UUID(1, 1);

@@ -31,6 +31,7 @@ import io.millrace.storage.ShardLog;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.clean.Pace;
 import io.millrace.storage.file.DiskFiles;
+import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
 import io.millrace.storage.index.MemoryPartitionIndex;
 import io.millrace.testing.Seeds;
@@ -75,6 +76,7 @@ class TailReadTest {
                 model.compare();
             }
             assertThat(model.readsFromMemory).isGreaterThan(20);
+            assertThat(model.readsWithUpcomingExtents).isGreaterThan(20);
         }
     }
 
@@ -84,7 +86,9 @@ class TailReadTest {
         private final SplittableRandom random;
         private final PartitionReader indexed;
         private final Map<Shard.Revision, ByteBuffer> readEarlier = new HashMap<>();
+        private final Map<PartitionId, Long> replayed = new HashMap<>();
         private int readsFromMemory;
+        private int readsWithUpcomingExtents;
 
         Model(ShardRig rig, SplittableRandom random) {
             this.rig = rig;
@@ -104,6 +108,7 @@ class TailReadTest {
                     rig.index,
                     empty.table(),
                     ((ShardMachine) empty.machine()).newest(),
+                    ((ShardMachine) empty.machine()).upcoming(),
                     rig.shard.starts(),
                     rig.shardLog,
                     empty.stored().known(),
@@ -194,6 +199,7 @@ class TailReadTest {
             for (PartitionId id : ALL) {
                 compareOwner(id);
                 compareRevision(id);
+                continueReplay(id);
                 for (int i = 0; i < 4; i++) {
                     long offset = stored(rig, id).logEnd() + 1 - random.nextInt(16);
                     int maxBytes = random.nextBoolean() ? ANY : random.nextInt(4_000);
@@ -215,6 +221,36 @@ class TailReadTest {
                     }
                 }
             }
+        }
+
+        /** Reads a batch or two further, and begins again at the end. */
+        private void continueReplay(PartitionId id) {
+            Partition partition = rig.shard.starts().readable(stored(rig, id));
+            long offset = replayed.getOrDefault(id, 0L);
+            if (offset < partition.logStart() || offset >= partition.logEnd()) {
+                offset = partition.logStart();
+            }
+            ReadBatches read = indexed.read(id, offset, 3_200, false, Isolation.STORED);
+            replayed.put(id, read.nextOffset());
+            if (read.batches().hasRemaining()) {
+                var known = ((ShardMachine) rig.shard.machine()).upcoming().get(partition, offset);
+                if (known != null) {
+                    assertThat(rowsOf(partition)).containsSequence(known.rows());
+                    readsWithUpcomingExtents++;
+                }
+                var options = new ReadPlan.Options(Isolation.STORED, true, ANY);
+                var planned = (PlannedRead) rig.shard.plan(id, offset, 3_200, options, ByteBuffer::allocate);
+                PlannedRead.load(List.of(planned));
+                assertThat(planned.finish()).isEqualTo(read);
+            }
+        }
+
+        private List<ExtentRow> rowsOf(Partition partition) {
+            List<ExtentRow> rows = new ArrayList<>();
+            try (PartitionIndex.View view = rig.index.view()) {
+                ExtentRows.scan(view, partition.handle(), 0, rows::add);
+            }
+            return rows;
         }
 
         /** A read ahead relies on this: within a revision, no erasure or compaction changes a batch. */

@@ -9,10 +9,12 @@ import io.millrace.error.ErrorCode;
 import io.millrace.replication.Isolation;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
+import io.millrace.storage.index.ExtentRow;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -115,6 +117,103 @@ final class PendingFetchTest extends FetchFixture {
 
         assertThat(replay(2).remaining()).isGreaterThan(VALUE_BYTES);
         assertThat(fetches.resources().ahead().servedBytes()).isZero();
+    }
+
+    @Test
+    void aReplaySkipsTheReaderThreadsAndTakesAFinishedReadAheadOnTheEventLoop() {
+        backlogOnDisk();
+        replay(0);
+        try (ResponseBuffers buffers = new ResponseBuffers()) {
+            CompletableFuture<FetchResult> second = read(1, buffers);
+            assertThat(readers).isEmpty();
+            storage.remove().run();
+            assertThat(nextOffset(second)).isEqualTo(2);
+
+            CompletableFuture<FetchResult> third = read(2, buffers);
+            assertThat(third).as("the loop does not wait for a read ahead").isNotDone();
+            run(storage);
+            assertThat(nextOffset(third)).isEqualTo(3);
+
+            assertThat(nextOffset(read(3, buffers))).isEqualTo(4);
+            run(storage);
+            assertThat(nextOffset(read(4, buffers))).isEqualTo(5);
+        }
+        assertThat(admission.usedBytes(Lane.READ)).isZero();
+        assertThat(fetches.resources().buffers().usedBytes()).isZero();
+    }
+
+    @Test
+    void anErasedRecordLeavesNeitherFromAReadAheadNorFromCachedRows() {
+        PartitionId id = new PartitionId(TOPIC, 0);
+        for (int i = 0; i < 100; i++) {
+            append(0, VALUE_BYTES);
+        }
+        backlogOnDisk();
+        for (int offset = 0; offset < 9; offset++) {
+            replay(offset);
+        }
+        long views = indexViews.get();
+        replay(9);
+        assertThat(indexViews).as("the rows are in memory").hasValue(views);
+
+        for (long erased : List.of(10L, 12L)) {
+            ExtentRow row = Objects.requireNonNull(shard.batches().next(id, erased, Long.MAX_VALUE))
+                    .row();
+            assertThat(shard.batches().replace(id, List.of(row), null)).isTrue();
+        }
+
+        for (long erased : List.of(10L, 12L)) {
+            try (ResponseBuffers buffers = new ResponseBuffers()) {
+                CompletableFuture<FetchResult> result = read(erased, buffers);
+                run(readers);
+                run(storage);
+                ByteBuffer batches =
+                        ((FetchAnswer.Records) join(result).answers().get(0)).batches();
+                assertThat(batches.getLong(batches.position()))
+                        .as("base offset")
+                        .isEqualTo(erased + 1);
+            }
+        }
+    }
+
+    private CompletableFuture<FetchResult> read(long offset, ResponseBuffers buffers) {
+        return client.alone(Caller.BROKER, waiting(List.of(part(0, offset)), 1))
+                .read(MAX_BYTES, buffers, result -> result);
+    }
+
+    @Test
+    void aShortResponseLeavesTheOtherPartitionsToTheNextFetch() {
+        List<FetchQuery.Part> parts = List.of(
+                new FetchQuery.Part(null, "t", 0, 0, 1 << 20, null),
+                new FetchQuery.Part(null, "t", 1, 0, 1 << 20, null));
+        parts.forEach(part -> append(part.partition(), 600_000));
+
+        for (List<Long> expected : List.of(List.of(1L, 0L), List.of(0L, 1L))) {
+            PendingFetch fetch = client.alone(Caller.BROKER, new FetchQuery(parts, 1, 4 << 20, 0, Isolation.COMMITTED));
+            fetch.preferShortResponse();
+            CompletableFuture<FetchResult> result = fetch.read(4 << 20, ResponseBuffers.onHeap(), same -> same);
+            run(readers);
+
+            assertThat(join(result).answers())
+                    .map(answer -> ((FetchAnswer.Records) answer).nextOffset())
+                    .isEqualTo(expected);
+        }
+    }
+
+    @Test
+    void aFetchWaitsHoweverManyOthersDo() {
+        for (int i = 0; i < 110_000; i++) {
+            var unused = shard.watch(new PartitionId(TOPIC, 1), () -> {});
+        }
+        CompletableFuture<FetchResult> result = fetch(0, null);
+        run(readers);
+        assertThat(result).isNotDone();
+
+        append(0, 10);
+        run(loop);
+        run(readers);
+
+        assertThat(nextOffset(result)).isOne();
     }
 
     /** Returns a latch that keeps reads ahead from expiring. */

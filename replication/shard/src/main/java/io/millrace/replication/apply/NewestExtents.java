@@ -108,7 +108,7 @@ public final class NewestExtents implements ObservedTransaction.Copy {
     }
 
     /** Returns the extent that a write adds; null if it deletes, moves or offloads one, or changes an epoch. */
-    private static @Nullable ExtentRow appended(Write write) {
+    static @Nullable ExtentRow appended(Write write) {
         byte[] value = write.value();
         if (write.family() != Family.EXTENTS || value == null) {
             return null;
@@ -118,7 +118,7 @@ public final class NewestExtents implements ObservedTransaction.Copy {
     }
 
     /** The keys of both families begin with the partition handle. */
-    private static int handle(Write write) {
+    static int handle(Write write) {
         return ByteBuffer.wrap(write.key()).getInt();
     }
 

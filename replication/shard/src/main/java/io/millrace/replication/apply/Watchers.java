@@ -1,7 +1,5 @@
 package io.millrace.replication.apply;
 
-import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.replication.PartitionWatch;
 import io.millrace.replication.state.PartitionId;
 import java.util.Map;
@@ -14,29 +12,17 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The watches of clients that wait for partitions to grow. Any thread may add and close watches; the apply thread
- * notifies them. Bounded.
+ * notifies them. A watch is never refused, because its client could then only poll. It is a small part of a request,
+ * fetch session or queue, whose memory is limited.
  */
 public final class Watchers {
     private static final Logger log = LoggerFactory.getLogger(Watchers.class);
 
-    private final int limit;
     private final AtomicInteger count = new AtomicInteger();
     private final Map<PartitionId, Set<Watcher>> watchers = new ConcurrentHashMap<>();
 
-    public Watchers(int limit) {
-        this.limit = limit;
-    }
-
-    public PartitionWatch add(PartitionId id, Runnable onAdvance, String resource) {
-        if (count.incrementAndGet() > limit) {
-            count.decrementAndGet();
-            throw Fault.of(
-                            ErrorCode.OVERLOADED,
-                            resource,
-                            "too many consumers are waiting for records from this shard",
-                            new Fault.LimitHit("shard.watchers", limit, limit + 1L))
-                    .asException();
-        }
+    public PartitionWatch add(PartitionId id, Runnable onAdvance) {
+        count.incrementAndGet();
         Watcher watcher = new Watcher(id, onAdvance);
         watchers.compute(id, (key, set) -> {
             Set<Watcher> all = set == null ? ConcurrentHashMap.newKeySet() : set;

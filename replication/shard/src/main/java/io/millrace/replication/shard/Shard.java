@@ -159,7 +159,7 @@ public final class Shard implements AutoCloseable {
         this.nanoTime = nanoTime;
         this.index = index;
         index.flushAfter(shardLog::flushUninterruptibly);
-        this.watchers = new Watchers(config.watchers());
+        this.watchers = new Watchers();
         DeadFileCleaner cleaner = new DeadFileCleaner(shardLog, index);
         DeadBytes dead = new DeadBytes(shardLog, index);
         LeaseTimes leaseTimes = new LeaseTimes(clock::nanos);
@@ -182,7 +182,14 @@ public final class Shard implements AutoCloseable {
                 (command, payload, timeout) -> propose(command, payload, nanoTime.getAsLong() + timeout.toNanos()));
         this.groups = new GroupReads(this::viewing, this::viewing, starts, time::date);
         this.reader = new PartitionReader(
-                index, machine.table(), machine.newest(), starts, shardLog, stored.known(), offloaded);
+                index,
+                machine.table(),
+                machine.newest(),
+                machine.upcoming(),
+                starts,
+                shardLog,
+                stored.known(),
+                offloaded);
         this.files =
                 new ShardFiles(id, shardLog, index, machine, cleaner, dead, stored, this::checkAvailable, nanoTime);
         this.reassignments = new ShardReassignments(this, machine.tenures(), time::clock);
@@ -639,21 +646,21 @@ public final class Shard implements AutoCloseable {
      * Calls {@code onAdvance} after each entry that changed the partition's log start or log end, until the watch is
      * closed. It is also called when the partition is deleted, and when the shard stops serving or loses its
      * leadership. The callback runs on the apply thread: it must not block or throw. The caller must read the partition
-     * after this method returns, not before. Faults: UNKNOWN_PARTITION; OVERLOADED if there are too many watches.
+     * after this method returns, not before. Faults: UNKNOWN_PARTITION.
      */
     public PartitionWatch watch(PartitionId partition, Runnable onAdvance) {
         handle(partition);
-        return watchers.add(partition, onAdvance, "partition/" + partition);
+        return watchers.add(partition, onAdvance);
     }
 
     /**
      * Waits until a partition exists in this shard. Returns earlier if the timeout expires, the shard stops serving or
-     * loses its leadership, or the thread is interrupted. Faults: OVERLOADED if there are too many watches.
+     * loses its leadership, or the thread is interrupted.
      */
     @SuppressWarnings("try") // the watch only has to be open
     public void awaitPartition(PartitionId partition, long timeoutNanos) {
         CountDownLatch changed = new CountDownLatch(1);
-        try (PartitionWatch watch = watchers.add(partition, changed::countDown, "partition/" + partition)) {
+        try (PartitionWatch watch = watchers.add(partition, changed::countDown)) {
             if (partition(partition) == null) {
                 var unused = changed.await(timeoutNanos, TimeUnit.NANOSECONDS);
             }

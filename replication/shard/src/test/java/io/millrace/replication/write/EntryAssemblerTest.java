@@ -67,10 +67,9 @@ class EntryAssemblerTest {
     private EntryAssembler assembler = assembler(1 << 20, 1000);
 
     private static EntryAssembler assembler(int entryBytes, int entryParts) {
-        return new EntryAssembler(
-                new ShardConfig(entryBytes, entryParts, 2, 1, 1, 0, 0, 1, () -> true), APPLIED, () -> {
-                    throw new AssertionError("no batch has message ids");
-                });
+        return new EntryAssembler(new ShardConfig(entryBytes, entryParts, 2, 1, 1, 0, 0, () -> true), APPLIED, () -> {
+            throw new AssertionError("no batch has message ids");
+        });
     }
 
     private static Append request(PartitionId partition, ByteBuffer batch, long expectedEnd) {

@@ -53,7 +53,7 @@ class ShardWriterTest {
     Path directory;
 
     private static ShardConfig config(int entryBytes, int inFlight, long queueBytes, int requests) {
-        return new ShardConfig(entryBytes, 1000, inFlight, queueBytes, requests, 0, 0, 10, () -> true);
+        return new ShardConfig(entryBytes, 1000, inFlight, queueBytes, requests, 0, 0, () -> true);
     }
 
     /** A shard with one partition, whose log waits from now on. */

@@ -17,6 +17,7 @@ public final class ConnectionFetches {
     private static final long PLAIN_ERRORS_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final long ERROR_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    private final FetchPace pace = new FetchPace();
     private @Nullable Long firstErrorNanos;
     private @Nullable ClientFetches client;
     private int id;
@@ -31,6 +32,10 @@ public final class ConnectionFetches {
             var unused = call.link().closed().thenRun(known::close);
         }
         return known;
+    }
+
+    public FetchPace pace() {
+        return pace;
     }
 
     /** Gives the session that a full request is about to open a new ID. */
