@@ -1,13 +1,16 @@
 package io.millrace.replication.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.replication.payload.InlineCopies;
 import io.millrace.replication.payload.InlineCopies.Segment;
 import io.millrace.replication.ratis.TestRaftGroup.Node;
+import io.millrace.replication.ratis.recovery.EntryEnvelope;
 import io.millrace.replication.ratis.recovery.RaftDirectory;
 import io.millrace.replication.ratis.recovery.RaftLogReplay;
+import io.millrace.replication.ratis.recovery.SegmentBytes;
 import io.millrace.testing.Nightly;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,6 +20,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -63,6 +69,24 @@ class InlinePayloadTest {
             group.awaitEqual(names);
             assertThat(returned.shardLog.flushes()).isPositive();
             assertThat(group.failStops).isEmpty();
+        }
+    }
+
+    @Test
+    void aFollowerRefusesADamagedPayloadAndKeepsOnlyHeadersForItsApplyThread() throws IOException {
+        try (TestRaftGroup group = new TestRaftGroup(directory, 1)) {
+            var machine = ((RatisLog<Long>) group.awaitLeader().log()).stateMachine();
+            LogEntryProto intact = SegmentBytes.proposal(1, 7, "leader", new byte[InlineCopies.MAX_BYTES], true);
+            byte[] bytes = intact.toByteArray();
+            bytes[bytes.length / 2] ^= 1;
+            var request = AppendEntriesRequestProto.newBuilder().addEntries(LogEntryProto.parseFrom(bytes));
+
+            assertThatThrownBy(() -> machine.data().withoutPayloads(request.build()))
+                    .hasMessageContaining("does not match its checksum");
+            LogEntryProto kept =
+                    machine.startTransaction(intact, RaftPeerRole.FOLLOWER).getLogEntry();
+            assertThat(kept.getSerializedSize()).isLessThan(100);
+            assertThat(EntryEnvelope.of(kept)).usingRecursiveComparison().isEqualTo(EntryEnvelope.of(intact));
         }
     }
 

@@ -45,6 +45,7 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
  */
 final class PowerLossModel {
     private static final int STEPS = 100;
+    private static final int IMITATION_BYTES = 8_000;
     private static final Path LOG = Path.of("/log");
     private static final LogConfig CONFIG = LogConfig.DEFAULT.withSizes(64 << 10, 16 << 10, 32 << 10);
 
@@ -203,10 +204,13 @@ final class PowerLossModel {
         }
     }
 
-    /** The records have the term and the indexes of this log's next entries. */
+    /**
+     * The records have the term and the indexes of this log's next entries. They are never in the first flush of a segment,
+     * where recovery cannot tell them from entries, and quarantines the replica.
+     */
     private void appendRecordsThatLookLikeEntries() throws IOException {
         if (files.size() == entries.size() && truncated == Integer.MAX_VALUE && files.continuesSegment(term)) {
-            ByteBuffer payload = ByteBuffer.allocate(8_000);
+            ByteBuffer payload = ByteBuffer.allocate(IMITATION_BYTES);
             for (int ahead = 0; ahead < 40; ahead++) {
                 payload.put(SegmentBytes.of(
                         SegmentBytes.proposal(term, entries.size() + ahead, "client", new byte[0], false)));
@@ -223,7 +227,7 @@ final class PowerLossModel {
         List<LogEntryProto> removed = truncate(from);
         term++;
         append(randomPayload(), random.nextBoolean());
-        if (random.nextBoolean()) {
+        if (random.nextBoolean() && removed.stream().allMatch(entry -> content(entry).limit() < IMITATION_BYTES)) {
             truncate(from);
             term++;
             for (LogEntryProto entry : removed) {
