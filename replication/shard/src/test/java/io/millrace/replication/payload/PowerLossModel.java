@@ -227,7 +227,8 @@ final class PowerLossModel {
         List<LogEntryProto> removed = truncate(from);
         term++;
         append(randomPayload(), random.nextBoolean());
-        if (random.nextBoolean() && removed.stream().allMatch(entry -> content(entry).limit() < IMITATION_BYTES)) {
+        if (random.nextBoolean()
+                && removed.stream().allMatch(entry -> content(entry).limit() < IMITATION_BYTES)) {
             truncate(from);
             term++;
             for (LogEntryProto entry : removed) {
