@@ -625,7 +625,7 @@ public final class Consumer implements AutoCloseable {
      *
      * <p>{@link #close} leaves the group without committing the records of the last poll; call {@link #commit} first.
      *
-     * @param start where to start if the group has no committed offsets
+     * @param start where to start in a topic that the group has never read. The end is fixed when this method returns
      */
     public void join(String ofGroup, StartAt start, String topic, String... more) {
         List<String> topics = new ArrayList<>(List.of(more));

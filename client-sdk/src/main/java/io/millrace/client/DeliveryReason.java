@@ -13,7 +13,7 @@ public record DeliveryReason(
 
     /** The delivery status. The first constant that applies is reported. */
     public enum Kind {
-        /** The partition's leader is not responding, or the group's offset is not initialized yet. */
+        /** The partition's leader is not responding. */
         UNAVAILABLE,
         /** The group has read all records. */
         CAUGHT_UP,
@@ -37,6 +37,10 @@ public record DeliveryReason(
         /** A status unknown to this client version; see the message. */
         OTHER,
         /** The owner is a Kafka client that has not committed yet. Takes precedence over {@link #CAUGHT_UP}. */
-        NO_COMMIT
+        NO_COMMIT,
+        /** The group's offset is outside the log, so it needs a reset. Takes precedence over {@link #CAUGHT_UP}. */
+        OUT_OF_RANGE,
+        /** All unread records are in or behind an open transaction. Takes precedence over {@link #NO_MEMBERS}. */
+        OPEN_TRANSACTION
     }
 }

@@ -1,6 +1,7 @@
 package io.millrace.client;
 
 import static io.millrace.v1.GroupServiceGrpc.getDeleteGroupMethod;
+import static io.millrace.v1.GroupServiceGrpc.getDeleteOffsetsMethod;
 import static io.millrace.v1.GroupServiceGrpc.getDescribeGroupMethod;
 import static io.millrace.v1.GroupServiceGrpc.getExplainGroupMethod;
 import static io.millrace.v1.GroupServiceGrpc.getListGroupsMethod;
@@ -11,6 +12,7 @@ import static io.millrace.v1.GroupServiceGrpc.getResumeGroupMethod;
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.transport.Unary;
 import io.millrace.v1.DeleteGroupRequest;
+import io.millrace.v1.DeleteOffsetsRequest;
 import io.millrace.v1.DescribeGroupRequest;
 import io.millrace.v1.ExplainGroupRequest;
 import io.millrace.v1.ListGroupsRequest;
@@ -122,7 +124,7 @@ public final class Groups {
         return reset(request(group, scope).setBackMillis(back.toMillis()).setDryRun(true));
     }
 
-    /** Like {@link #reset}, to the first record that is no older than {@code back}. */
+    /** Like {@link #reset}, to the first record that is no older than {@code back}. It moves no offset forward. */
     public List<ResetPosition> rewind(String group, GroupScope scope, Duration back) {
         return reset(request(group, scope).setBackMillis(back.toMillis()));
     }
@@ -178,5 +180,19 @@ public final class Groups {
         brokers.call(
                 Unary.of(getDeleteGroupMethod()),
                 DeleteGroupRequest.newBuilder().setGroup(group).setForce(force).build());
+    }
+
+    /**
+     * Permanently deletes a group's offsets on one topic. The group then has no lag there, and keeps no records.
+     *
+     * @throws InvalidRequestException if a member of the group reads the topic
+     */
+    public void deleteOffsets(String group, String topic) {
+        brokers.call(
+                Unary.of(getDeleteOffsetsMethod()),
+                DeleteOffsetsRequest.newBuilder()
+                        .setGroup(group)
+                        .setTopic(topic)
+                        .build());
     }
 }

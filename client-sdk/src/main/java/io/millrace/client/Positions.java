@@ -67,8 +67,8 @@ public final class Positions {
     }
 
     /**
-     * Claims partitions for a group and fences their previous owners. If the group has no committed offset, it is
-     * initialized to {@code start}.
+     * Claims partitions for a group and fences their previous owners. If the group has never read a topic, it
+     * begins there at {@code start}, in all partitions. An offset applies only to the claimed partitions.
      */
     public Map<TopicPartition, ClaimedPosition> claim(
             String group, Collection<TopicPartition> partitions, StartAt start) {

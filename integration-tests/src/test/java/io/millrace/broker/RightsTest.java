@@ -125,6 +125,7 @@ final class RightsTest {
         all.put("PauseGroup", "{group: 'NAME'}");
         all.put("ResumeGroup", "{group: 'NAME'}");
         all.put("DeleteGroup", "{group: 'NAME'}");
+        all.put("DeleteOffsets", "{group: 'NAME', topic: 'NAME'}");
         all.put("Claim", "{group: 'NAME', member_id: " + ID + ", parts: [{topic: 'NAME'}]}");
         all.put("Commit", "{group: 'NAME', parts: [{topic: 'NAME'}]}");
         all.put("FetchPositions", "{group: 'NAME', topic: 'NAME'}");

@@ -18,6 +18,7 @@ import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.StartAt;
 import io.millrace.client.Subscription;
+import io.millrace.client.TopicPartition;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.CommitPart;
 import io.millrace.v1.CommitRequest;
@@ -177,6 +178,24 @@ final class SharedReadTest {
         first.readUntil(4);
         new Member(3, 0, 0).readUntil(2);
         assertThat(first.commit()).containsExactly(ErrorCode.FENCED);
+    }
+
+    @Test
+    void aPartitionThatHasLostRecordsStopsAloneUntilItIsReset() throws Exception {
+        create(2, 8);
+        client.positions().claim(name, List.of(new TopicPartition(name, 0)), StartAt.start());
+        client.admin().trimTopic(name, Map.of(0, 3L));
+        Member member = new Member(2, 0, 0);
+        List<String> warnings = new ArrayList<>();
+        while (warnings.isEmpty() || member.records.size() < 4) {
+            warnings.addAll(member.next().getWarningsList());
+        }
+        assertThat(warnings).first().asString().startsWith("Partition 0 is stopped until the group is reset");
+        assertThat(member.records).containsExactly("1/0", "1/1", "1/2", "1/3");
+
+        client.groups().reset(name, GroupScope.of(name, List.of(0)), StartAt.start());
+        member.readUntil(5);
+        assertThat(member.records).endsWith("0/3");
     }
 
     @Test

@@ -151,15 +151,25 @@ class LiveCommandsTest {
     }
 
     @Test
-    void aResetWarnsOfTheOffsetsThatItSkips() {
+    void aResetToATimeSkipsRecordsOnlyIfThatIsConfirmed() {
         String group = millrace.name("audit");
         commit(group, 0, 1);
         commit(group, 1, 0);
 
         assertThat(run(fake.plain(), "group", "reset", group, "--back", "2h")).isZero();
-        assertThat(run(fake.plain(), "group", "reset", group, "--to", "start")).isZero();
+        assertThat(run(fake.plain(), "group", "reset", group, "--to", "time:-2h"))
+                .isEqualTo(2);
+        assertThat(fake.err()).contains("would skip up to 2 unread records", "--yes");
+        assertThat(client.positions().of(group, orders))
+                .extracting(each -> each.position())
+                .containsExactly(1L, 0L);
 
-        assertThat(fake.err().lines()).containsExactly("millrace: warning: the group skips up to 2 unread records");
+        assertThat(run(fake.plain(), "group", "reset", group, "--to", "time:-2h", "--yes"))
+                .isZero();
+        assertThat(client.groups().describe(group).partitions()).allMatch(each -> each.lagRecords() == 0);
+        assertThat(run(fake.plain(), "group", "delete", group, "--topic", orders, "--yes"))
+                .isZero();
+        assertThat(client.groups().describe(group).partitions()).isEmpty();
     }
 
     @Test

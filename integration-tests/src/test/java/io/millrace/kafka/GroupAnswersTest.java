@@ -159,7 +159,9 @@ class GroupAnswersTest {
         for (String name : List.of(longest, "")) {
             assertThat(kafka.commit(outsider(name), TOPIC, 4)).isEqualTo(Errors.NONE);
             assertThat(kafka.committed(name, TOPIC, 0)).containsExactly(4L);
-            assertThat(operator.groups().describe(name).partitions()).hasSize(1);
+            assertThat(operator.groups().describe(name).partitions())
+                    .filteredOn(one -> one.changedAt() != null)
+                    .hasSize(1);
             assertThat(kafka.delete(name)).containsExactly(Errors.NONE);
             assertThat(kafka.delete(name)).containsExactly(Errors.GROUP_ID_NOT_FOUND);
         }
@@ -243,7 +245,7 @@ class GroupAnswersTest {
 
         GroupDescription group = operator.groups().describe("unpausable");
         assertThat(group.group().pausedPartitions()).isZero();
-        assertThat(group.partitions()).singleElement().matches(one -> !one.paused());
+        assertThat(group.partitions()).hasSize(PARTITIONS).noneMatch(one -> one.paused());
         assertRefused(ErrorCode.INVALID_REQUEST, () -> operator.groups().pause("unpausable", scope));
     }
 
@@ -256,12 +258,12 @@ class GroupAnswersTest {
         String owner = group.members().get(0).id();
         assertThat(group.partitions())
                 .extracting(one -> tuple(one.owner(), one.logEnd(), one.lagRecords(), one.changedAt() != null))
-                .containsExactly(
-                        tuple(owner, 10L, 6L, true), tuple(owner, 10L, 10L, false), tuple(owner, 10L, 10L, false));
+                .hasSize(PARTITIONS)
+                .startsWith(tuple(owner, 10L, 6L, true), tuple(owner, 10L, 10L, false), tuple(owner, 10L, 10L, false));
         assertThat(group.partitions().get(1).lagBytes()).isPositive();
         assertThat(operator.groups().explain("slow"))
                 .extracting(one -> one.kind().name())
-                .containsExactly("DELIVERING", "NO_COMMIT", "NO_COMMIT");
+                .startsWith("DELIVERING", "NO_COMMIT", "NO_COMMIT", "CAUGHT_UP");
     }
 
     private static void assertRefused(ErrorCode code, Runnable call) {

@@ -166,6 +166,7 @@ class TransactionalCommitTest {
                 real.groups(),
                 new ShardCommands(real.partitions(), 100, client, real.nanos()),
                 real.positions(),
+                real.completion(),
                 real.coordinator(),
                 real.link(),
                 real.shares(),

@@ -3,6 +3,7 @@ package io.millrace.testkit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.millrace.client.ClaimedPosition;
 import io.millrace.client.Consumer;
@@ -133,7 +134,8 @@ class RetentionTurnedTest {
                     assertThat(claimed.lostTo()).isEqualTo(3);
                 });
         try (Subscription late = client.subscribe(orders).group(billing).handle(record -> {})) {
-            assertThatThrownBy(late::await).isInstanceOfSatisfying(OffsetOutOfRangeException.class, lost -> {
+            await().until(() -> !late.stoppedPartitions().isEmpty());
+            assertThat(late.stoppedPartitions()).hasEntrySatisfying(only, lost -> {
                 assertThat(lost.lostFrom()).isEqualTo(1);
                 assertThat(lost.lostTo()).isEqualTo(3);
             });

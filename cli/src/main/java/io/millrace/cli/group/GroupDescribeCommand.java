@@ -107,7 +107,11 @@ final class GroupDescribeCommand extends ListingCommand {
                     isKnown ? Figures.count(one.lagRecords()) : "-",
                     isKnown && !isShare ? Figures.bytes(one.lagBytes()) : "-",
                     one.lagRecords() > 0 && !isShare ? Figures.duration(Duration.ofMillis(one.lagMillis())) : "-",
-                    !isKnown ? one.problem() : !hasPosition ? "no commit yet" : one.paused() ? "paused" : "");
+                    !isKnown
+                            ? one.problem()
+                            : !isShare && (one.position() < one.logStart() || one.position() > one.logEnd())
+                                    ? "out of range"
+                                    : !hasPosition ? "no commit yet" : one.paused() ? "paused" : "");
         }
         return table;
     }

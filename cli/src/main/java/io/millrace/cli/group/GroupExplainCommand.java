@@ -4,9 +4,12 @@ import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.ListingCommand;
 import io.millrace.cli.command.Words;
 import io.millrace.cli.output.Table;
+import io.millrace.cli.transaction.TransactionNotes;
 import io.millrace.client.DeliveryReason;
 import io.millrace.client.MillraceClient;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -33,6 +36,13 @@ final class GroupExplainCommand extends ListingCommand {
         Table table = new Table("PARTITION", "REASON", "EXPLANATION");
         reasons.forEach(one -> table.row(one.topicPartition(), Words.of(one.kind()), one.message()));
         print(table);
+        Set<String> blocked = reasons.stream()
+                .filter(one -> one.kind() == DeliveryReason.Kind.OPEN_TRANSACTION)
+                .map(one -> one.topicPartition().topic())
+                .collect(Collectors.toSet());
+        if (!blocked.isEmpty()) {
+            TransactionNotes.blocking(client, () -> blocked).forEach(this::printError);
+        }
         return ExitCode.OK;
     }
 }

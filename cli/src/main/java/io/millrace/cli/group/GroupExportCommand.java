@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
         name = "export",
         header = "Export a group's committed offsets.",
         description =
-                "Prints the offsets as JSON for 'millrace group import'. Only the committed offsets are exported, so records that were processed out of order beyond them are delivered again after an import.",
+                "Prints the offsets as JSON for 'millrace group import'. A partition without a commit has the offset from which its lag is counted. Records that were processed out of order beyond them are delivered again after an import.",
         footer = {"", "Example:", "  millrace group export billing > billing.json"})
 final class GroupExportCommand extends ClientCommand {
     @Parameters(paramLabel = "GROUP", description = "Group name.")
@@ -24,14 +24,15 @@ final class GroupExportCommand extends ClientCommand {
     @Override
     protected ExitCode run(MillraceClient client) {
         List<SavedPositions.Saved> positions = new ArrayList<>();
-        for (GroupDescription.Partition each : client.groups().describe(name).partitions()) {
+        GroupDescription group = client.groups().describe(name);
+        for (GroupDescription.Partition each : group.partitions()) {
             if (!each.problem().isEmpty()) {
                 throw new CliException(
                         ExitCode.UNAVAILABLE,
                         "the group's offset for " + each.topicPartition() + " is currently unavailable: "
                                 + each.problem());
             }
-            if (each.changedAt() != null) {
+            if (!GroupDescribeCommand.isShare(group.group())) {
                 positions.add(new SavedPositions.Saved(
                         each.topicPartition().topic(), each.topicPartition().partition(), each.position()));
             }

@@ -9,15 +9,18 @@ import io.millrace.client.GroupScope;
 import io.millrace.client.Groups;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.ResetPosition;
+import io.millrace.client.StartAt;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
         name = "reset",
         header = "Reset a group's offsets.",
-        description = "The group may have active members. They continue from the new offsets.",
+        description =
+                "The group may have active members. They continue from the new offsets. --back leaves a partition that is further behind where it is.",
         footer = {
             "",
             "Examples:",
@@ -35,6 +38,11 @@ final class GroupResetCommand extends ListingCommand {
     @Mixin
     private RewindOptions options = new RewindOptions();
 
+    @Option(
+            names = {"-y", "--yes"},
+            description = "Confirm a reset to a time that skips unread records.")
+    private boolean yes;
+
     @Override
     protected void check() {
         reject(scope.problem());
@@ -43,6 +51,7 @@ final class GroupResetCommand extends ListingCommand {
 
     @Override
     protected ExitCode run(MillraceClient client) {
+        refuseSkips(client.groups());
         List<ResetPosition> positions = reset(client.groups(), scope.scope());
         if (isForScripts()) {
             printValue(positions);
@@ -58,19 +67,32 @@ final class GroupResetCommand extends ListingCommand {
             }
             print(table);
         }
-        warnOfSkips(positions);
+        if (options.isDryRun() && skipped(positions) > 0) {
+            printError("millrace: warning: the group would skip up to "
+                    + Figures.count(skipped(positions), "unread record"));
+        }
         return positions.stream().allMatch(one -> one.problem().isEmpty()) ? ExitCode.OK : ExitCode.FAILURE;
     }
 
-    /** Even a time in the past moves a group forward if it lags further behind. Not every offset has a record. */
-    private void warnOfSkips(List<ResetPosition> positions) {
-        long skipped = positions.stream()
+    /** Even a time in the past moves a group forward if it lags further behind. */
+    private void refuseSkips(Groups groups) {
+        if (yes || options.isDryRun()) {
+            return;
+        }
+        long skipped = options.apply(
+                place -> place instanceof StartAt.Time ? skipped(groups.planReset(name, scope.scope(), place)) : 0L,
+                back -> 0L);
+        rejectIf(
+                skipped > 0,
+                "the group is behind that time, and would skip up to " + Figures.count(skipped, "unread record")
+                        + "; use --yes to skip them, or --back to move only the partitions that are ahead");
+    }
+
+    /** Returns a number of offsets. Not every offset has a record. */
+    private static long skipped(List<ResetPosition> positions) {
+        return positions.stream()
                 .mapToLong(one -> Math.max(0, one.after() - one.before()))
                 .sum();
-        if (skipped > 0) {
-            printError("millrace: warning: the group " + (options.isDryRun() ? "would skip" : "skips") + " up to "
-                    + Figures.count(skipped, "unread record"));
-        }
     }
 
     private List<ResetPosition> reset(Groups groups, GroupScope which) {

@@ -79,19 +79,25 @@ record PositionImport(MillraceClient client, String group) {
 
     /** Executes the plan, except for positions that have a problem. */
     List<ResetPosition> carryOut(List<ResetPosition> plan) {
+        plan.stream().filter(each -> each.problem().isEmpty()).findFirst().ifPresent(this::createGroup);
         return plan.stream()
-                .map(each -> each.problem().isEmpty() ? carryOut(each) : each)
+                .map(each -> each.problem().isEmpty() ? reset(each) : each)
                 .toList();
     }
 
-    private ResetPosition carryOut(ResetPosition planned) {
-        TopicPartition partition = planned.topicPartition();
-        StartAt place = StartAt.offset(planned.after());
-        if (planned.before() < 0) {
-            client.positions().claim(group, List.of(partition), place);
-            return planned;
+    /** A reset needs a group, and a claim creates one. */
+    private void createGroup(ResetPosition first) {
+        if (known(first.topicPartition().topic()).isEmpty()) {
+            client.positions().claim(group, List.of(first.topicPartition()), StartAt.offset(first.after()));
         }
+    }
+
+    private ResetPosition reset(ResetPosition planned) {
+        TopicPartition partition = planned.topicPartition();
         GroupScope scope = GroupScope.of(partition.topic(), List.of(partition.partition()));
-        return client.groups().reset(group, scope, place).get(0);
+        ResetPosition done = client.groups()
+                .reset(group, scope, StartAt.offset(planned.after()))
+                .get(0);
+        return planned.before() < 0 ? new ResetPosition(partition, done.problem(), -1, done.after()) : done;
     }
 }

@@ -38,7 +38,7 @@ public final class ReplaySource implements RecordSource {
     private final Options options;
     private final Progress progress;
     private final Terminal terminal;
-    private final Map<TopicPartition, Long> uncommitted = new HashMap<>();
+    private final Map<TopicPartition, Long> committed = new HashMap<>();
     private long records;
     private long storedNanos;
     private boolean isCommitPostponed;
@@ -50,6 +50,7 @@ public final class ReplaySource implements RecordSource {
         this.options = options;
         this.progress = progress;
         this.terminal = terminal;
+        committed.putAll(advanced());
         showWarnings(consumer.progress());
         store(); // If the file cannot be written, nothing is printed.
     }
@@ -71,21 +72,14 @@ public final class ReplaySource implements RecordSource {
             progress.clear();
         }
         records += polled.size();
-        if (options.commits()) {
-            polled.forEach(record -> uncommitted.put(record.topicPartition(), record.offset() + 1));
-        }
+
         return polled;
     }
 
     private void recover(MillraceException failure) {
         if (options.skipsLost() && failure instanceof OffsetOutOfRangeException lost && lost.logStart() >= 0) {
             warn(lost.getMessage() + " (continuing because of --skip-lost)");
-            TopicPartition partition = lost.topicPartition();
-            long before = consumer.position(partition);
-            consumer.seek(partition, Math.max(lost.logStart(), Math.min(lost.lostFrom(), lost.logEnd())));
-            if (options.commits() && consumer.position(partition) > before) {
-                uncommitted.put(partition, consumer.position(partition));
-            }
+            consumer.seek(lost.topicPartition(), Math.max(lost.logStart(), Math.min(lost.lostFrom(), lost.logEnd())));
             return;
         }
         storeBookmark();
@@ -151,12 +145,23 @@ public final class ReplaySource implements RecordSource {
 
     private void store() {
         storeBookmark();
-        if (!uncommitted.isEmpty()) {
-            consumer.commit(uncommitted);
-            uncommitted.clear();
+        Map<TopicPartition, Long> advanced = advanced();
+        if (!advanced.isEmpty()) {
+            consumer.commit(advanced);
+            committed.putAll(advanced);
         }
         isCommitPostponed = false;
         storedNanos = terminal.nanos().getAsLong();
+    }
+
+    /** Returns the positions to commit. Unlike the offset after the last record, they pass markers and aborted records. */
+    private Map<TopicPartition, Long> advanced() {
+        Map<TopicPartition, Long> advanced = new HashMap<>();
+        if (options.commits()) {
+            consumer.assignment().forEach(partition -> advanced.put(partition, consumer.position(partition)));
+            advanced.entrySet().removeIf(each -> each.getValue() <= committed.getOrDefault(each.getKey(), 0L));
+        }
+        return advanced;
     }
 
     private void storeBookmark() {

@@ -7,18 +7,24 @@ import io.millrace.replication.state.Position;
  * The position of a group on a partition, with the state of that partition.
  *
  * @param partition as of the same entry as the position
+ * @param offset where the group's next reader begins: see {@code PositionReads.offset}
+ * @param lagRecords the offsets from there to the last record; 0 exactly if the reader gets nothing, now or after the open
+ *     transactions end
+ * @param isBlocked whether all unread records are in or behind an open transaction
  * @param nextMillis when the next record to be read was appended, as {@link Shard#date}; -1: there is none
  */
-public record GroupStanding(PartitionStatus partition, Position position, long nextMillis) {
-    /** Returns the number of records between the position and the last stable record; never negative. */
-    public long lagRecords() {
-        return Math.max(0, partition.backlogEnd() - Math.max(position.offset(), partition.logStart()));
-    }
+public record GroupStanding(
+        PartitionStatus partition,
+        Position position,
+        long offset,
+        long lagRecords,
+        boolean isBlocked,
+        long nextMillis) {
 
     /** Returns the lag in bytes, estimated from the mean record size of the partition. */
     public long lagBytes() {
         return partition.records() == 0
                 ? 0
-                : Math.round((double) lagRecords() * partition.bytes() / partition.records());
+                : Math.round(partition.bytes() * Math.min(1, (double) lagRecords / partition.records()));
     }
 }

@@ -13,7 +13,7 @@ import io.millrace.replication.state.PartitionId;
  * @param bytes of the live batches
  * @param leaderEpoch of the last batch; -1: none yet
  * @param maxTimestamp the largest timestamp that a record had; -1: none yet
- * @param backlogEnd the last stable offset without trailing markers: lag and queue lengths count up to it
+ * @param backlogEnd the last stable offset without trailing markers: queue lengths count up to it
  * @param markersEnd offset after the newest transaction marker; 0: there is none
  */
 public record PartitionStatus(

@@ -5,7 +5,7 @@ import java.util.UUID;
 /**
  * The totals of a topic over all its partitions in a shard, as of the last applied entry.
  *
- * @param records number of stored records
+ * @param records sum of the partitions' {@link PartitionStatus#records}
  * @param bytes of the live batches
  * @param ends sum of the partitions' log ends: it rises with each appended record
  */

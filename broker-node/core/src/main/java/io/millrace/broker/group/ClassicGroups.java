@@ -1,23 +1,17 @@
 package io.millrace.broker.group;
 
 import com.google.common.collect.Lists;
-import com.google.common.collect.Maps;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.coordinator.LeaderTerm;
 import io.millrace.broker.coordinator.Tenure;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.routing.CallPolicy;
-import io.millrace.broker.metadata.routing.CallTarget;
-import io.millrace.broker.metadata.routing.Destination;
-import io.millrace.broker.metadata.routing.ItemResult;
+import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.PositionStanding;
 import io.millrace.broker.metadata.routing.Route;
-import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.ShardCommands;
-import io.millrace.broker.metadata.routing.Steps;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
@@ -32,12 +26,9 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
@@ -53,16 +44,14 @@ public record ClassicGroups(
         HomeGroups groups,
         ShardCommands commands,
         GroupPositions positions,
+        PositionCompletion completion,
         GroupCoordinator coordinator,
         ClassicLink link,
         ShareGroups shares,
         GroupMemory memory,
         RandomGenerator random,
         LongSupplier nanos) {
-    /** Maximum number of positions in one log entry, so that its header stays small. */
-    private static final int POSITIONS_AT_ONCE = 250;
-
-    /** Maximum number of characters of metadata in one log entry, for the same reason. */
+    /** Maximum number of characters of metadata in one log entry, so that its header stays small. */
     private static final int METADATA_AT_ONCE = 16 << 10;
 
     /**
@@ -141,13 +130,33 @@ public record ClassicGroups(
         return group != null && group.kind() == Group.Kind.CLASSIC;
     }
 
-    /** Returns whether a group has positions. Faults: those of its home shard, and of leaders that do not answer. */
-    public boolean hasPositions(QualifiedName name, long deadlineNanos) {
+    /**
+     * Deletes the positions of a group if no client has used any, and returns whether it now has none. Faults: those of its
+     * home shard, and of leaders that do not answer.
+     */
+    public boolean clearUnusedPositions(QualifiedName name, long deadlineNanos) {
         Group group = partitions.shard(partitions.home(name)).groups().get(name.key());
-        return group != null
-                && !positions
-                        .read(group.id(), ClusterImage::servingShards, false, deadlineNanos)
-                        .isEmpty();
+        if (group == null) {
+            return true;
+        }
+        List<PositionStanding> known = positions.read(group.id(), ClusterImage::servingShards, false, deadlineNanos);
+        if (known.stream().anyMatch(one -> group.kind() != Group.Kind.CLASSIC || one.isUsed())) {
+            return false;
+        }
+        positions.drop(
+                group.id(),
+                GroupName.resource(name),
+                Lists.transform(known, PositionStanding::partition),
+                deadlineNanos);
+        return true;
+    }
+
+    /** Notes that a member was assigned partitions of a topic, which then counts as read if it may read it. Does not block. */
+    public void assigned(Caller caller, Opened group, String topicName) {
+        Topic topic = partitions.image().topic(caller.qualify(topicName));
+        if (topic != null && caller.may(Operation.READ, Resource.topic(topicName))) {
+            completion.reads(group.name(), group.id(), topic.id());
+        }
     }
 
     /** Makes a group without members a classic one. */
@@ -237,10 +246,19 @@ public record ClassicGroups(
         } finally {
             if (!group.tenure().wasFenced() && group.isDeleted()) {
                 // The deletion may have passed a shard before the positions were written.
-                drop(group, Lists.transform(stored, ShardCommand.StoredPosition::partition), deadlineNanos);
+                positions.drop(
+                        group.id(),
+                        GroupName.resource(group.name()),
+                        Lists.transform(stored, ShardCommand.StoredPosition::partition),
+                        deadlineNanos);
             }
         }
         requireCoordinator(group);
+        stored.stream()
+                .filter(one -> one.position() >= 0)
+                .map(one -> one.partition().topic())
+                .distinct()
+                .forEach(topic -> completion.reads(group.name(), group.id(), topic));
     }
 
     private static void requireCoordinator(Opened group) {
@@ -260,7 +278,7 @@ public record ClassicGroups(
         int metadata = 0;
         for (int to = 1; to <= all.size(); to++) {
             metadata += all.get(to - 1).metadata().length();
-            if (to == all.size() || to - from == POSITIONS_AT_ONCE || metadata >= METADATA_AT_ONCE) {
+            if (to == all.size() || to - from == GroupPositions.POSITIONS_AT_ONCE || metadata >= METADATA_AT_ONCE) {
                 entries.add(all.subList(from, to));
                 from = to;
                 metadata = 0;
@@ -271,32 +289,6 @@ public record ClassicGroups(
 
     private void execute(Opened group, Route route, ShardCommand<?> command, long deadlineNanos) {
         commands.execute(route, command, GroupName.resource(group.name()), deadlineNanos);
-    }
-
-    /** Deletes positions of a group. Those of a deleted topic are deleted with it. */
-    public void drop(Opened group, Collection<PartitionId> dropped, long deadlineNanos) {
-        Router router = commands.router();
-        Map<PartitionId, ItemResult<Boolean>> results = router.await(
-                deadlineNanos,
-                scope -> router.byLeader(
-                        scope,
-                        new LinkedHashSet<>(dropped),
-                        CallTarget::partition,
-                        CallPolicy.QUICK_FAILOVER,
-                        (leader, some) -> dropAt(leader, group, some)));
-        var unused = ItemResult.orThrow(
-                Maps.filterKeys(results, id -> partitions.image().topic(id.topic()) != null));
-    }
-
-    private CompletableFuture<Map<PartitionId, ItemResult<Boolean>>> dropAt(
-            Destination leader, Opened group, List<PartitionId> dropped) {
-        return Steps.inOrder(
-                        Lists.partition(dropped, POSITIONS_AT_ONCE),
-                        some -> commands.submitAt(
-                                leader,
-                                new ShardCommand.DropPositions(group.id(), some),
-                                GroupName.resource(group.name())))
-                .thenApply(done -> Maps.toMap(dropped, id -> ItemResult.of(done)));
     }
 
     /**

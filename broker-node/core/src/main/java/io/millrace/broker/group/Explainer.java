@@ -46,6 +46,9 @@ public final class Explainer {
         if (fault != null) {
             return plain(Reason.UNAVAILABLE, fault.message());
         }
+        if (!isShare && standing.isOutOfRange()) {
+            return plain(Reason.OUT_OF_RANGE, outOfRange(standing));
+        }
         SeatView seat = partition.seat();
         MemberView owner = seat == null || seat.owner() == null ? null : members.get(seat.owner());
         if (seat != null && owner != null && partition.hasNoCommit()) {
@@ -66,6 +69,14 @@ public final class Explainer {
             return plain(
                     Reason.PAUSED, "The partition is paused for this group. Run 'millrace group resume' to resume it.");
         }
+        long blockedAt = standing.lag().blockedAt();
+        // A Kafka consumer beyond that offset reads uncommitted records, and does not wait.
+        if (blockedAt >= 0 && (claims || members.isEmpty() || standing.position() <= blockedAt)) {
+            return plain(
+                    Reason.OPEN_TRANSACTION,
+                    "The unread records wait for the open transaction that begins at offset " + blockedAt
+                            + ". Run 'millrace transaction list' to find it.");
+        }
         if (members.isEmpty()) {
             return plain(Reason.NO_MEMBERS, "The group has no members.");
         }
@@ -84,6 +95,14 @@ public final class Explainer {
             return plain(Reason.BEING_ASSIGNED, "The partition is being assigned and has no owner yet.");
         }
         return ofOwner(standing, seat, owner);
+    }
+
+    private static String outOfRange(PositionStanding standing) {
+        return standing.position() < standing.logStart()
+                ? "Offsets " + standing.position() + " to " + (standing.logStart() - 1)
+                        + " were deleted before the group read them. Reset the partition to the start to continue."
+                : "The group's offset " + standing.position() + " is beyond the log end " + standing.logEnd()
+                        + ". Reset the partition to continue.";
     }
 
     private static Explanation plain(Reason reason, String message) {

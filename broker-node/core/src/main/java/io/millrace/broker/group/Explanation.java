@@ -14,9 +14,11 @@ public record Explanation(Reason reason, @Nullable UUID member, long sinceMillis
     /** The reasons, in the order in which they are checked. */
     public enum Reason {
         UNAVAILABLE,
+        OUT_OF_RANGE,
         NO_COMMIT,
         CAUGHT_UP,
         PAUSED,
+        OPEN_TRANSACTION,
         NO_MEMBERS,
         NOT_SUBSCRIBED,
         BEING_ASSIGNED,

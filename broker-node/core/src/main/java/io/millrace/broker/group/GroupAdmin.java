@@ -1,5 +1,6 @@
 package io.millrace.broker.group;
 
+import com.google.common.collect.Lists;
 import io.millrace.broker.access.Audit;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
@@ -25,7 +26,10 @@ import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.Subscription;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.LongSupplier;
@@ -42,6 +46,7 @@ public record GroupAdmin(
         GroupInspector inspector,
         ShardCommands commands,
         GroupPositions positions,
+        PositionCompletion completion,
         GroupCoordinator coordinator,
         ClassicLink classic,
         ShareGroups shares,
@@ -75,6 +80,8 @@ public record GroupAdmin(
     /**
      * Resets positions, also while members are active. Their owners are fenced, and are then assigned the same
      * partitions again. All members of a classic group are fenced, and it rebalances.
+     *
+     * @param onlyBack whether to leave the positions that are not beyond their target
      */
     public List<Reset> reset(
             Caller caller,
@@ -82,16 +89,17 @@ public record GroupAdmin(
             Selection selection,
             Subscription.Start start,
             long value,
+            boolean onlyBack,
             boolean dryRun,
             long deadlineNanos) {
         if (dryRun) {
             caller.check(Operation.READ, Resource.group(name));
-            return resetSelected(caller, name, selection, start, value, true, deadlineNanos);
+            return resetSelected(caller, name, selection, start, value, onlyBack, true, deadlineNanos);
         }
         return caller.change(Operation.READ, Resource.group(name))
                 .with("reset " + selection + " to " + start + " " + value)
                 .getItems(
-                        () -> resetSelected(caller, name, selection, start, value, false, deadlineNanos),
+                        () -> resetSelected(caller, name, selection, start, value, onlyBack, false, deadlineNanos),
                         results -> Audit.Result.joined(results.stream().map(Reset::audited)));
     }
 
@@ -101,6 +109,7 @@ public record GroupAdmin(
             Selection selection,
             Subscription.Start start,
             long value,
+            boolean onlyBack,
             boolean dryRun,
             long deadlineNanos) {
         HomeGroup known = groups.get(caller.qualify(name));
@@ -109,32 +118,55 @@ public record GroupAdmin(
                     known.resource(),
                     "A share group has no committed offsets. Use kafka-share-groups.sh --reset-offsets, or rewind its queue.");
         }
-        PositionOrder.Kind kind = dryRun ? PositionOrder.Kind.PLAN_RESET : PositionOrder.Kind.RESET;
-        List<PositionOrder> orders = new ArrayList<>();
+        List<PartitionId> selected = new ArrayList<>();
         ClusterImage image = partitions.image();
         for (PartitionId partition : selected(caller, known, selection, deadlineNanos)) {
             Topic topic = image.topic(partition.topic());
             if (topic != null) {
                 caller.requireTopic(Operation.READ, topic.name());
-                orders.add(new PositionOrder(partition, start, value, kind));
+                selected.add(partition);
             }
         }
-        if (start == Subscription.Start.AT_OFFSET && selection.numbers().isEmpty() && orders.size() > 1) {
-            throw Faults.offsetWithoutPartition(known.resource(), orders.size());
+        if (start == Subscription.Start.AT_OFFSET && selection.numbers().isEmpty() && selected.size() > 1) {
+            throw Faults.offsetWithoutPartition(known.resource(), selected.size());
         }
-        List<Reset> results = new ArrayList<>(
-                dryRun
-                        ? carryOut(known, orders, deadlineNanos)
-                        : classic.suspended(known.name(), deadlineNanos, () -> reset(known, orders, deadlineNanos)));
-        results.sort(Comparator.comparing(Reset::topic)
-                .thenComparing(one -> one.standing().partition().number()));
-        return results;
+        Map<PartitionId, PositionStanding> results = new HashMap<>();
+        if (dryRun || onlyBack) {
+            for (PositionStanding one :
+                    carryOut(known, selected, start, value, PositionOrder.Kind.PLAN_RESET, deadlineNanos)) {
+                results.put(one.partition(), onlyBack && one.position() > one.before() ? one.unmoved() : one);
+            }
+            selected.removeIf(id -> !results.containsKey(id)
+                    || results.get(id).position() >= results.get(id).before());
+        }
+        if (!dryRun && !selected.isEmpty()) {
+            classic.suspended(known.name(), deadlineNanos, () -> reset(known, selected, start, value, deadlineNanos))
+                    .forEach(one -> results.put(one.partition(), one));
+        }
+        return results.values().stream()
+                .map(one -> new Reset(
+                        Objects.requireNonNull(image.topic(one.partition().topic()))
+                                .name(),
+                        one))
+                .sorted(Comparator.comparing(Reset::topic)
+                        .thenComparing(one -> one.standing().partition().number()))
+                .toList();
     }
 
-    private List<Reset> reset(HomeGroup known, List<PositionOrder> orders, long deadlineNanos) {
-        List<Reset> results = carryOut(known, orders, deadlineNanos);
+    private List<PositionStanding> reset(
+            HomeGroup known, List<PartitionId> selected, Subscription.Start start, long value, long deadlineNanos) {
+        List<PositionStanding> results = new ArrayList<>();
+        Map<UUID, List<PartitionId>> missing = new HashMap<>();
+        for (PositionStanding one : carryOut(known, selected, start, value, PositionOrder.Kind.RESET, deadlineNanos)) {
+            if (one.fault() != null && one.fault().code() == ErrorCode.POSITION_NOT_READY) {
+                missing.computeIfAbsent(one.partition().topic(), id -> new ArrayList<>())
+                        .add(one.partition());
+            } else {
+                results.add(one);
+            }
+        }
+        missing.forEach((topic, some) -> results.addAll(resetMissing(known, topic, some, start, value, deadlineNanos)));
         List<Held> taken = results.stream()
-                .map(Reset::standing)
                 .filter(one -> one.fault() == null)
                 .map(one -> new Held(one.partition(), one.ownerEpoch()))
                 .toList();
@@ -143,20 +175,38 @@ public record GroupAdmin(
         return results;
     }
 
-    private List<Reset> carryOut(HomeGroup known, List<PositionOrder> orders, long deadlineNanos) {
-        ClusterImage image = partitions.image();
-        List<Reset> results = new ArrayList<>();
-        for (PositionStanding one :
-                commands.router().await(deadlineNanos, scope -> positions.carryOut(scope, known.id(), orders))) {
-            Topic topic = image.topic(one.partition().topic());
-            results.add(new Reset(topic == null ? one.partition().topic().toString() : topic.name(), one));
+    private List<PositionStanding> resetMissing(
+            HomeGroup known,
+            UUID topicId,
+            List<PartitionId> missing,
+            Subscription.Start start,
+            long value,
+            long deadlineNanos) {
+        try {
+            Topic topic = partitions.image().topic(topicId);
+            if (topic != null) {
+                completion.begin(known, topic, Subscription.Start.AT_START, 0, deadlineNanos);
+            }
+            return carryOut(known, missing, start, value, PositionOrder.Kind.RESET, deadlineNanos);
+        } catch (FaultException e) {
+            return Lists.transform(missing, id -> PositionStanding.failed(id, e.fault()));
         }
-        return results;
+    }
+
+    private List<PositionStanding> carryOut(
+            HomeGroup known,
+            List<PartitionId> selected,
+            Subscription.Start start,
+            long value,
+            PositionOrder.Kind kind,
+            long deadlineNanos) {
+        return positions.carryOut(
+                known.id(), Lists.transform(selected, id -> new PositionOrder(id, start, value, kind)), deadlineNanos);
     }
 
     private List<PartitionId> selected(Caller caller, HomeGroup known, Selection selection, long deadlineNanos) {
         if (selection.topic().isEmpty()) {
-            return List.copyOf(inspector.standings(known, deadlineNanos).keySet());
+            return inspector.partitionsOf(known, deadlineNanos);
         }
         Topic topic = partitions.topic(caller, selection.topic());
         List<Integer> numbers = partitions.numbers(topic, selection.numbers());
@@ -202,7 +252,7 @@ public record GroupAdmin(
         return GroupInspector.paused(known).size();
     }
 
-    private void change(HomeGroup known, ShardCommand<?> command, long deadlineNanos) {
+    void change(HomeGroup known, ShardCommand<?> command, long deadlineNanos) {
         String resource = known.resource();
         Waiting.await(known.home().execute(command, deadlineNanos), resource, deadlineNanos, nanos)
                 .orThrow(resource);
@@ -242,7 +292,7 @@ public record GroupAdmin(
         finishDeletion(known, deadlineNanos);
     }
 
-    /** Deletes a classic group if it has no members, positions, queues or settings, and returns whether it did. */
+    /** Deletes a classic group if it has no members, used positions, queues or settings, and returns whether it did. */
     boolean deleteIfUnused(HomeGroup seen, long deadlineNanos) {
         // The first check keeps groups that are in use from being suspended.
         return isUnused(seen, deadlineNanos)
@@ -267,14 +317,19 @@ public record GroupAdmin(
                                 deadlineNanos,
                                 image -> image.servingShards().stream()
                                         .allMatch(shard -> positions
-                                                .byShard(image, List.of(shard), known.id(), false, deadlineNanos)
+                                                .byShard(
+                                                        image,
+                                                        List.of(shard),
+                                                        List.of(known.id()),
+                                                        false,
+                                                        deadlineNanos)
                                                 .values()
                                                 .stream()
-                                                .allMatch(one -> one.get().isEmpty())))
+                                                .allMatch(one -> one.get().get(0).stream()
+                                                        .noneMatch(PositionStanding::isUsed))))
                 // The cheaper reads above may come from former leaders.
-                && positions
-                        .read(known.id(), ClusterImage::servingShards, true, deadlineNanos)
-                        .isEmpty()
+                && positions.read(known.id(), ClusterImage::servingShards, true, deadlineNanos).stream()
+                        .noneMatch(PositionStanding::isUsed)
                 // A native member may have joined, which owns no partition yet.
                 && Waiting.await(coordinator.view(known.id()), known.resource(), deadlineNanos, nanos) == null;
     }
@@ -283,6 +338,8 @@ public record GroupAdmin(
         UUID id = known.id();
         String resource = known.resource();
         var unusedEnd = Waiting.await(coordinator.delete(id), resource, deadlineNanos, nanos);
+        // No position is created for a retired group, but one may be under way.
+        completion.locked(known, deadlineNanos, () -> {});
         if (ShareGroups.isShare(classic.members(known, deadlineNanos))) {
             shares.deleteQueues(known.name(), deadlineNanos);
         }

@@ -60,6 +60,7 @@ public final class GroupCoordinator {
     private final Partitions partitions;
     private final ShardCommands commands;
     private final GroupPositions positions;
+    private final PositionCompletion completion;
     private final ClassicLink classic;
     private final GroupMemory memory;
     private final CoordinatorThread thread;
@@ -79,6 +80,7 @@ public final class GroupCoordinator {
             Partitions partitions,
             ShardCommands commands,
             GroupPositions positions,
+            PositionCompletion completion,
             ClassicLink classic,
             GroupMemory memory,
             CoordinatorThread thread,
@@ -88,6 +90,7 @@ public final class GroupCoordinator {
         this.partitions = partitions;
         this.commands = commands;
         this.positions = positions;
+        this.completion = completion;
         this.classic = classic;
         this.memory = memory;
         this.thread = thread;
@@ -219,8 +222,8 @@ public final class GroupCoordinator {
     }
 
     /**
-     * Stores where the group starts on topics that it did not subscribe to before. This happens before any position is
-     * created.
+     * Stores the topics that the group did not subscribe to before. A start other than the log start is fixed first, by
+     * creating the positions. So it is fixed when any member is welcomed, and no later partition gets it.
      */
     private void subscribe(Shard home, Group group, Joining joining, long deadlineNanos) {
         Set<String> added = new HashSet<>(joining.facts().topics());
@@ -234,12 +237,20 @@ public final class GroupCoordinator {
         for (String name : added) {
             Topic topic = image.topic(namespace.qualify(name));
             Topic there = topic == null || topic.state() == Topic.State.DELETING ? null : topic;
+            if (there != null && joining.start() != Subscription.Start.AT_START) {
+                completion.begin(
+                        new HomeGroups.HomeGroup(home, group),
+                        there,
+                        joining.start(),
+                        joining.startValue(),
+                        deadlineNanos);
+            }
             subscriptions.add(new Subscription(
                     name,
                     there == null ? null : there.id(),
                     there == null ? 0 : there.partitions().size(),
-                    joining.start(),
-                    joining.startValue()));
+                    Subscription.Start.AT_START,
+                    0));
         }
         for (int from = 0; from < subscriptions.size(); from += TOPICS_PER_COMMAND) {
             int to = Math.min(subscriptions.size(), from + TOPICS_PER_COMMAND);
@@ -326,6 +337,11 @@ public final class GroupCoordinator {
     /** Notifies a live group of an event that was committed or done elsewhere. */
     void publish(UUID group, GroupEvent event) {
         withLive(group, found -> found.on(event));
+    }
+
+    /** Tells a live group that it no longer reads a topic. */
+    void forget(UUID group, UUID topic) {
+        withLive(group, found -> found.forget(Set.of(topic)));
     }
 
     private void withLive(UUID group, Consumer<LiveGroup> task) {

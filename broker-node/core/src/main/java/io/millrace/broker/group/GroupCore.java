@@ -30,7 +30,8 @@ public record GroupCore(
         ShareGroups shares,
         ShareCopies shareCopies,
         GroupSettings settings,
-        GroupExpiry expiry) {
+        GroupExpiry expiry,
+        PositionCompletion completion) {
 
     /** The default session timeout of members; also the timeout of owners that are known from another coordinator. */
     public static final Duration SESSION_TIMEOUT = Duration.ofSeconds(10);
@@ -52,28 +53,48 @@ public record GroupCore(
             Time time,
             LongSupplier nanos,
             RandomGenerator random) {
-        LedPositions led = new LedPositions(partitions, fetches, nanos);
+        LedPositions led = new LedPositions(partitions, nanos);
         GroupPositions positions = new GroupPositions(commands, new PositionCalls(commands.router(), led), blocking);
+        HomeGroups home = new HomeGroups(partitions);
+        PositionCompletion completion = new PositionCompletion(home, positions, nanos);
         ClassicLink link = new ClassicLink(nanos);
         GroupCoordinator coordinator = new GroupCoordinator(
-                partitions, commands, positions, link, memory, thread, shards, SESSION_TIMEOUT.toNanos(), random);
+                partitions,
+                commands,
+                positions,
+                completion,
+                link,
+                memory,
+                thread,
+                shards,
+                SESSION_TIMEOUT.toNanos(),
+                random);
         coordinator.start();
-        HomeGroups home = new HomeGroups(partitions);
+
         ShareGroups shares = new ShareGroups(home, link, queues, nanos);
         GroupSettings settings = new GroupSettings(partitions, commands, shares, random);
         settings.register();
         GroupInspector look = new GroupInspector(
-                partitions, home, commands, positions, coordinator, link, shares, new Semaphore(1, true), time, nanos);
-        GroupAdmin admin =
-                new GroupAdmin(partitions, home, look, commands, positions, coordinator, link, shares, nanos);
+                partitions,
+                home,
+                positions,
+                completion,
+                coordinator,
+                link,
+                shares,
+                new Semaphore(1, true),
+                time,
+                nanos);
+        GroupAdmin admin = new GroupAdmin(
+                partitions, home, look, commands, positions, completion, coordinator, link, shares, nanos);
         GroupExpiry expiry = new GroupExpiry(home, admin, time, nanos);
         commands.groupLimit().reclaimBy(expiry::reclaim);
         ClassicGroups classic = new ClassicGroups(
-                partitions, home, commands, positions, coordinator, link, shares, memory, random, nanos);
+                partitions, home, commands, positions, completion, coordinator, link, shares, memory, random, nanos);
         ShareCopies copies = new ShareCopies(classic);
         copies.register();
         return new GroupCore(
-                new Positions(partitions, groups, fetches, nanos),
+                new Positions(partitions, groups, fetches, positions, nanos),
                 coordinator,
                 look,
                 admin,
@@ -81,6 +102,11 @@ public record GroupCore(
                 shares,
                 copies,
                 settings,
-                expiry);
+                expiry,
+                completion);
+    }
+
+    public OffsetDeletion offsetDeletion() {
+        return new OffsetDeletion(admin);
     }
 }

@@ -1,40 +1,39 @@
 package io.millrace.broker.group;
 
+import com.google.common.collect.Lists;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.group.HomeGroups.HomeGroup;
 import io.millrace.broker.group.state.GroupView;
-import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
-import io.millrace.broker.metadata.routing.Bounds;
-import io.millrace.broker.metadata.routing.Numbers;
+import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.PositionOrder;
 import io.millrace.broker.metadata.routing.PositionStanding;
-import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
-import io.millrace.error.FaultException;
 import io.millrace.internal.v1.GroupMembers;
 import io.millrace.protocol.Faults;
 import io.millrace.replication.state.Group;
 import io.millrace.replication.state.Ownership;
 import io.millrace.replication.state.PartitionId;
-import io.millrace.replication.state.Subscription;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.IntSummaryStatistics;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Semaphore;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -48,8 +47,9 @@ import org.jspecify.annotations.Nullable;
 public record GroupInspector(
         Partitions partitions,
         HomeGroups groups,
-        ShardCommands commands,
+
         GroupPositions positions,
+        PositionCompletion completion,
         GroupCoordinator coordinator,
         ClassicLink classic,
         ShareGroups shares,
@@ -85,12 +85,17 @@ public record GroupInspector(
     }
 
     private List<GroupSummary> summaries(Caller caller, long deadlineNanos) {
+        return visible(caller).stream()
+                .map(known -> members(known, deadlineNanos).summary())
+                .sorted(Comparator.comparing(GroupSummary::name))
+                .toList();
+    }
+
+    private List<HomeGroup> visible(Caller caller) {
         return groups.all().stream()
                 .filter(known -> known.name().namespace().equals(caller.namespace()))
                 .filter(known -> caller.may(
                         Operation.DESCRIBE, Resource.group(known.name().name())))
-                .map(known -> members(known, deadlineNanos).summary())
-                .sorted(Comparator.comparing(GroupSummary::name))
                 .toList();
     }
 
@@ -149,11 +154,49 @@ public record GroupInspector(
     public Description describe(Caller caller, String name, long deadlineNanos) {
         caller.require(Operation.DESCRIBE, Resource.group(name));
         HomeGroup known = groups.get(caller.qualify(name));
+        return describe(caller, known, positions.survey(List.of(known.id())).next(deadlineNanos), deadlineNanos);
+    }
+
+    /**
+     * Describes groups of the caller's namespace, one after the other. The work is linear in the number of their positions.
+     *
+     * @param deadlines returns the deadline for the next group
+     * @param receiver is not called for a group that this broker no longer coordinates, or whose lag is unknown
+     */
+    public void describeEach(Caller caller, LongSupplier deadlines, Consumer<Description> receiver) {
+        describeEach(visible(caller), group -> caller, deadlines, (group, result) -> {
+            if (result.fault() == null) {
+                receiver.accept(result.get());
+            }
+        });
+    }
+
+    void describeEach(
+            List<HomeGroup> some,
+            Function<HomeGroup, Caller> callers,
+            LongSupplier deadlines,
+            BiConsumer<HomeGroup, ItemResult<Description>> receiver) {
+        PositionSurvey survey = positions.survey(Lists.transform(some, HomeGroup::id));
+        for (HomeGroup known : some) {
+            long deadlineNanos = deadlines.getAsLong();
+            if (deadlineNanos - nanos.getAsLong() <= 0) {
+                return;
+            }
+            PositionSurvey.Found found = survey.next(deadlineNanos);
+            receiver.accept(
+                    known, ItemResult.attempt(() -> describe(callers.apply(known), known, found, deadlineNanos)));
+        }
+    }
+
+    private Description describe(Caller caller, HomeGroup known, PositionSurvey.Found found, long deadlineNanos) {
         Description group = members(known, deadlineNanos);
         if (group.summary().isShare()) {
-            return new Description(group.summary(), group.view(), shares.offsets(caller, name, deadlineNanos));
+            return new Description(
+                    group.summary(),
+                    group.view(),
+                    shares.offsets(caller, known.name().name(), deadlineNanos));
         }
-        List<GroupPartition> visible = partitions(known, group.view(), deadlineNanos).stream()
+        List<GroupPartition> visible = partitions(known, group.view(), found, deadlineNanos).stream()
                 .filter(one -> caller.may(Operation.DESCRIBE, Resource.topic(one.topic())))
                 .toList();
         return new Description(group.summary(), group.view(), visible);
@@ -164,177 +207,65 @@ public record GroupInspector(
         return new Explainer(group.view(), group.summary().isShare(), wallClock.millis());
     }
 
-    private List<GroupPartition> partitions(HomeGroup known, @Nullable GroupView view, long deadlineNanos) {
-        ClusterImage image = partitions.image();
-        Map<Integer, Fault> silent = new HashMap<>();
-        Map<PartitionId, PositionStanding> standings = standings(known, silent, deadlineNanos);
+    /** Returns all partitions of the topics that a group reads, in their order. */
+    List<PartitionId> partitionsOf(HomeGroup known, long deadlineNanos) {
+        PositionSurvey.Found found = positions.survey(List.of(known.id())).next(deadlineNanos);
+        return Lists.transform(
+                partitions(known, members(known, deadlineNanos).view(), found, deadlineNanos),
+                one -> one.standing().partition());
+    }
+
+    private List<GroupPartition> partitions(
+            HomeGroup known, @Nullable GroupView view, PositionSurvey.Found found, long deadlineNanos) {
         Map<PartitionId, GroupView.SeatView> seats = new HashMap<>();
         if (view != null) {
             view.partitions().forEach(seat -> seats.put(seat.partition(), seat));
         }
-        if (view != null && !view.claims()) {
-            addUncommitted(standings, seats.keySet(), silent, deadlineNanos);
-        }
-        failIfNoneAnswered(standings, silent);
+        Set<UUID> assigned = seats.keySet().stream().map(PartitionId::topic).collect(Collectors.toSet());
+        boolean isKafka = known.group().kind() == Group.Kind.CLASSIC;
         Set<PartitionId> paused = paused(known);
         List<GroupPartition> all = new ArrayList<>();
-        standings.forEach((partition, standing) -> {
-            Topic topic = image.topic(partition.topic());
-            if (topic != null) {
-                all.add(new GroupPartition(topic.name(), standing, seats.get(partition), paused.contains(partition)));
-            }
-        });
+        for (PositionStanding one : standings(known, found, assigned, deadlineNanos)) {
+            Topic topic =
+                    Objects.requireNonNull(found.image().topic(one.partition().topic()));
+            all.add(new GroupPartition(
+                    topic.name(),
+                    isKafka && !one.isChosen() ? one.withoutOffset() : one,
+                    seats.get(one.partition()),
+                    paused.contains(one.partition())));
+        }
         all.sort(Comparator.comparing(GroupPartition::topic)
                 .thenComparingInt(one -> one.standing().partition().number()));
         return all;
     }
 
     /**
-     * Returns the positions on all partitions on which the group has a position or will get one. If a leader does not
-     * answer, its partitions have the fault.
+     * Returns the positions on all partitions of the group's topics, including those that are not stored yet. If a leader
+     * does not answer, its partitions have the fault.
      */
-    Map<PartitionId, PositionStanding> standings(HomeGroup known, long deadlineNanos) {
-        Map<Integer, Fault> silent = new HashMap<>();
-        Map<PartitionId, PositionStanding> standings = standings(known, silent, deadlineNanos);
-        failIfNoneAnswered(standings, silent);
-        return standings;
-    }
-
-    /** @param silent receives the faults of the shards that do not answer */
-    private Map<PartitionId, PositionStanding> standings(
-            HomeGroup known, Map<Integer, Fault> silent, long deadlineNanos) {
-        // Keeps the order of the answers. Each of them is sorted, so the final sort is fast.
-        Map<PartitionId, PositionStanding> standings = new LinkedHashMap<>();
-        ClusterImage image;
-        do {
-            image = partitions.image();
-            silent.clear();
-            positions
-                    .byShard(image, image.servingShards(), known.id(), false, deadlineNanos)
-                    .forEach((shard, answer) -> {
-                        if (answer.fault() == null) {
-                            answer.get().forEach(one -> standings.put(one.partition(), one));
-                        } else {
-                            silent.put(shard, answer.fault());
-                        }
-                    });
-        } while (!silent.isEmpty() && commands.router().mayRepeat(image, deadlineNanos));
-        for (Subscription one : known.home().groups().subscriptions(known.id())) {
-            Topic topic = partitions.image().topic(known.name().namespace().qualify(one.topic()));
-            if (topic != null) {
-                addMissing(standings, topic, silent);
-            }
-        }
-        if (!silent.isEmpty()) {
-            addUnanswered(standings, silent);
-        }
-        return standings;
-    }
-
-    /** Adds the partitions in silent shards of the topics that the group reads: it may have positions there. */
-    private void addUnanswered(Map<PartitionId, PositionStanding> standings, Map<Integer, Fault> silent) {
-        for (UUID id : standings.keySet().stream().map(PartitionId::topic).collect(Collectors.toSet())) {
-            Topic topic = partitions.image().topic(id);
-            for (int number = 0; topic != null && number < topic.partitions().size(); number++) {
-                Fault fault = silent.get(Partitions.shardOf(topic, number));
-                if (fault != null) {
-                    standings.computeIfAbsent(new PartitionId(id, number), one -> PositionStanding.failed(one, fault));
+    private List<PositionStanding> standings(
+            HomeGroup known, PositionSurvey.Found found, Set<UUID> assigned, long deadlineNanos) {
+        List<PositionStanding> standings = new ArrayList<>();
+        List<PositionOrder> missing = new ArrayList<>();
+        for (TopicPositions topic : TopicPositions.of(known, found.image(), found.standings(), assigned)) {
+            standings.addAll(topic.known());
+            for (PositionOrder order : topic.completing(PositionOrder.Kind.PLAN_OPEN)) {
+                Fault fault = found.fault(order.partition());
+                if (fault == null) {
+                    missing.add(order);
+                } else {
+                    standings.add(PositionStanding.failed(order.partition(), fault));
                 }
             }
         }
-    }
-
-    /** An empty result would mean that the group has no positions and no lag. */
-    private static void failIfNoneAnswered(Map<PartitionId, PositionStanding> standings, Map<Integer, Fault> silent) {
-        if (standings.isEmpty() && !silent.isEmpty()) {
-            throw silent.values().iterator().next().asException();
+        if (!missing.isEmpty()) {
+            completion.lacksPositions(known.name());
+            standings.addAll(positions.carryOut(known.id(), missing, deadlineNanos));
         }
-    }
-
-    /** Adds the assigned partitions without a position. Kafka's clients create a position by their first commit. */
-    private void addUncommitted(
-            Map<PartitionId, PositionStanding> standings,
-            Set<PartitionId> assigned,
-            Map<Integer, Fault> silent,
-            long deadlineNanos) {
-        Map<UUID, List<PartitionId>> byTopic = assigned.stream()
-                .filter(one -> !standings.containsKey(one))
-                .collect(Collectors.groupingBy(PartitionId::topic));
-        byTopic.forEach((id, missing) -> {
-            Topic topic = partitions.image().topic(id);
-            if (topic != null) {
-                uncommitted(topic, missing, silent, deadlineNanos).forEach(one -> standings.put(one.partition(), one));
-            }
-        });
-    }
-
-    private List<PositionStanding> uncommitted(
-            Topic topic, List<PartitionId> missing, Map<Integer, Fault> silent, long deadlineNanos) {
-        IntSummaryStatistics numbers =
-                missing.stream().mapToInt(PartitionId::number).summaryStatistics();
-        Map<Integer, Bounds> bounds;
-        try {
-            bounds = commands.bounds(topic, new Numbers(numbers.getMin(), numbers.getMax() + 1), deadlineNanos);
-        } catch (FaultException e) {
-            return missing.stream()
-                    .map(one -> PositionStanding.failed(one, e.fault()))
-                    .toList();
-        }
-        List<PositionStanding> standings = new ArrayList<>();
-        for (PartitionId one : missing) {
-            Fault fault = silent.get(Partitions.shardOf(topic, one.number()));
-            Bounds found = bounds.get(one.number());
-            if (fault != null) {
-                standings.add(PositionStanding.failed(one, fault));
-            } else if (found != null) {
-                standings.add(atLogStart(one, found));
-            }
+        if (standings.isEmpty() && !found.silent().isEmpty()) {
+            // An empty result would mean that the group has no positions and no lag.
+            throw found.silent().values().iterator().next().asException();
         }
         return standings;
-    }
-
-    /** The broker does not know where a consumer began, so all records count as unread. */
-    private PositionStanding atLogStart(PartitionId partition, Bounds bounds) {
-        long records = Math.max(0, bounds.logEnd() - bounds.logStart());
-        long oldestMillis = bounds.retention().oldestMillis();
-        PositionStanding.Lag lag = records == 0
-                ? PositionStanding.Lag.NONE
-                : new PositionStanding.Lag(
-                        records,
-                        bounds.bytes(),
-                        oldestMillis == 0 ? 0 : Math.max(0, wallClock.millis() - oldestMillis));
-        return new PositionStanding(
-                partition,
-                null,
-                bounds.logStart(),
-                bounds.logStart(),
-                0,
-                null,
-                bounds.logStart(),
-                bounds.logEnd(),
-                lag,
-                0,
-                0,
-                PositionStanding.Commit.NONE);
-    }
-
-    private static void addMissing(
-            Map<PartitionId, PositionStanding> standings, Topic topic, Map<Integer, Fault> silent) {
-        for (int number = 0; number < topic.partitions().size(); number++) {
-            PartitionId partition = new PartitionId(topic.id(), number);
-            if (!standings.containsKey(partition)) {
-                Fault fault = silent.get(topic.partitions().get(number).shard());
-                standings.put(
-                        partition,
-                        PositionStanding.failed(
-                                partition,
-                                fault != null
-                                        ? fault
-                                        : Fault.of(
-                                                ErrorCode.POSITION_NOT_READY,
-                                                Topic.resource(topic.name(), number),
-                                                "The group has no committed offset for this partition yet.")));
-            }
-        }
     }
 }

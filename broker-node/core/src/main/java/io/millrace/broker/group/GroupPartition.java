@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record GroupPartition(
         String topic, PositionStanding standing, @Nullable SeatView seat, boolean paused) {
-    /** Whether the partition is assigned to a Kafka client, and the group has never committed on it. */
+    /** Whether nobody has chosen the group's offset on the partition yet. */
     public boolean hasNoCommit() {
         return standing.fault() == null
                 && standing.changedAtMicros() == 0

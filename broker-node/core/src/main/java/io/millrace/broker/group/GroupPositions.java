@@ -1,20 +1,29 @@
 package io.millrace.broker.group;
 
+import com.google.common.collect.Lists;
+import com.google.common.collect.Maps;
 import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.CallPolicy;
+import io.millrace.broker.metadata.routing.CallTarget;
 import io.millrace.broker.metadata.routing.ItemResult;
+import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.PositionOrder;
 import io.millrace.broker.metadata.routing.PositionStanding;
 import io.millrace.broker.metadata.routing.Route;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.metadata.routing.Steps;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.error.FaultException;
 import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.ShardCommand;
+import io.millrace.replication.state.Subscription;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -23,6 +32,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,6 +43,9 @@ import org.slf4j.LoggerFactory;
  */
 record GroupPositions(ShardCommands commands, PositionCalls calls, Executor executor) {
     private static final Logger LOG = LoggerFactory.getLogger(GroupPositions.class);
+    /** Maximum number of positions in one log entry, so that its header stays small. */
+    static final int POSITIONS_AT_ONCE = 250;
+
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration TIMEOUT_PER_ORDER = Duration.ofMillis(2);
 
@@ -51,8 +64,8 @@ record GroupPositions(ShardCommands commands, PositionCalls calls, Executor exec
     void lags(UUID group, ClusterImage image, Collection<Integer> shards, Consumer<Map<PartitionId, Long>> known) {
         inBackground(
                 TIMEOUT,
-                scope -> byShard(scope, image, shards, group, false)
-                        .thenApply(results -> flatten(ItemResult.succeeded(results))),
+                scope -> byShard(scope, image, shards, List.of(group), false)
+                        .thenApply(results -> ofFirst(ItemResult.succeeded(results))),
                 standings -> known.accept(standings.stream()
                         .collect(Collectors.toMap(
                                 PositionStanding::partition, one -> one.lag().records(), Math::max))));
@@ -80,17 +93,46 @@ record GroupPositions(ShardCommands commands, PositionCalls calls, Executor exec
                 scope,
                 byPartition.keySet(),
                 (leader, some) -> calls.call(
-                        leader, group, some.stream().map(byPartition::get).toList(), false));
+                        leader, group, some.stream().map(byPartition::get).toList()));
     }
 
-    /** Returns all positions of a group in each of some shards, or the fault of that shard. Blocks. */
-    Map<Integer, ItemResult<List<PositionStanding>>> byShard(
-            ClusterImage image, Collection<Integer> shards, UUID group, boolean isConfirmed, long deadlineNanos) {
-        return commands.router().await(deadlineNanos, scope -> byShard(scope, image, shards, group, isConfirmed));
+    /** As the other method, but blocks. */
+    List<PositionStanding> carryOut(UUID group, List<PositionOrder> orders, long deadlineNanos) {
+        return orders.isEmpty()
+                ? List.of()
+                : commands.router().await(deadlineNanos, scope -> carryOut(scope, group, orders));
     }
 
-    private CompletableFuture<Map<Integer, ItemResult<List<PositionStanding>>>> byShard(
-            CallScope scope, ClusterImage image, Collection<Integer> shards, UUID group, boolean isConfirmed) {
+    /**
+     * Executes orders that must all succeed. Blocks.
+     *
+     * @throws FaultException the first fault
+     */
+    void require(UUID group, List<PositionOrder> orders, long deadlineNanos) {
+        for (PositionStanding one : carryOut(group, orders, deadlineNanos)) {
+            if (one.fault() != null) {
+                throw one.fault().asException();
+            }
+        }
+    }
+
+    /** Returns a reader of the positions of groups in all shards. */
+    PositionSurvey survey(List<UUID> groups) {
+        return new PositionSurvey(this, groups);
+    }
+
+    /** Returns the answer of {@link LedPositions#read} in each of some shards, or the fault of that shard. Blocks. */
+    Map<Integer, ItemResult<List<List<PositionStanding>>>> byShard(
+            ClusterImage image,
+            Collection<Integer> shards,
+            List<UUID> groups,
+            boolean isConfirmed,
+            long deadlineNanos) {
+        return commands.router().await(deadlineNanos, scope -> byShard(scope, image, shards, groups, isConfirmed));
+    }
+
+    private CompletableFuture<Map<Integer, ItemResult<List<List<PositionStanding>>>>> byShard(
+            CallScope scope, ClusterImage image, Collection<Integer> shards, List<UUID> groups, boolean isConfirmed) {
         return Steps.each(
                 shards,
                 shard -> commands.router()
@@ -98,7 +140,7 @@ record GroupPositions(ShardCommands commands, PositionCalls calls, Executor exec
                                 scope,
                                 new Route(shard, image),
                                 CallPolicy.QUICK_FAILOVER,
-                                leader -> calls.call(leader, group, List.of(), isConfirmed)));
+                                leader -> calls.read(leader, groups, isConfirmed)));
     }
 
     /**
@@ -112,11 +154,63 @@ record GroupPositions(ShardCommands commands, PositionCalls calls, Executor exec
         return commands.router()
                 .run(
                         deadlineNanos,
-                        image -> flatten(ItemResult.orThrow(
-                                byShard(image, shards.apply(image), group, isConfirmed, deadlineNanos))));
+                        image -> ofFirst(ItemResult.orThrow(
+                                byShard(image, shards.apply(image), List.of(group), isConfirmed, deadlineNanos))));
     }
 
-    private static List<PositionStanding> flatten(Map<Integer, List<PositionStanding>> byShard) {
-        return byShard.values().stream().flatMap(List::stream).toList();
+    /** Returns the positions of a group on a topic. Blocks, and fails as the other method. */
+    List<PositionStanding> read(UUID group, Topic topic, long deadlineNanos) {
+        Function<ClusterImage, Collection<Integer>> shards =
+                image -> Partitions.asOf(image, topic).partitions().stream()
+                        .map(Topic.Partition::shard)
+                        .collect(Collectors.toSet());
+        return read(group, shards, false, deadlineNanos).stream()
+                .filter(one -> one.partition().topic().equals(topic.id()))
+                .toList();
+    }
+
+    /**
+     * Gives a group a position in each partition of a topic that lacks one. The start applies only if the group has
+     * never read the topic. A reader claims nothing before this has returned, so concurrent callers agree on that. Blocks.
+     *
+     * @param subscription null: the group has none, or it is not known here
+     * @throws FaultException the fault of any partition
+     */
+    void begin(
+            UUID group,
+            Topic topic,
+            @Nullable Subscription subscription,
+            Subscription.Start start,
+            long value,
+            long deadlineNanos) {
+        require(
+                group,
+                new TopicPositions(topic, read(group, topic, deadlineNanos), subscription).opening(start, value),
+                deadlineNanos);
+    }
+
+    /** Deletes positions of a group. Those of a deleted topic are deleted with it. Blocks. */
+    void drop(UUID group, String resource, Collection<PartitionId> dropped, long deadlineNanos) {
+        Router router = commands.router();
+        Map<PartitionId, ItemResult<Boolean>> results = router.await(
+                deadlineNanos,
+                scope -> router.byLeader(
+                        scope,
+                        new LinkedHashSet<>(dropped),
+                        CallTarget::partition,
+                        CallPolicy.QUICK_FAILOVER,
+                        (leader, some) -> Steps.inOrder(
+                                        Lists.partition(some, POSITIONS_AT_ONCE),
+                                        part -> commands.submitAt(
+                                                leader, new ShardCommand.DropPositions(group, part), resource))
+                                .thenApply(done -> Maps.toMap(some, id -> ItemResult.of(done)))));
+        var unused =
+                ItemResult.orThrow(Maps.filterKeys(results, id -> router.image().topic(id.topic()) != null));
+    }
+
+    private static List<PositionStanding> ofFirst(Map<Integer, List<List<PositionStanding>>> byShard) {
+        return byShard.values().stream()
+                .flatMap(groups -> groups.get(0).stream())
+                .toList();
     }
 }

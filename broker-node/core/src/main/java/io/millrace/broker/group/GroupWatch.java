@@ -3,7 +3,6 @@ package io.millrace.broker.group;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.metadata.routing.PositionStanding;
 import io.millrace.broker.name.QualifiedName;
-import io.millrace.error.FaultException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -39,41 +38,56 @@ public final class GroupWatch {
 
     private record Seat(QualifiedName group, String topic, int partition) {}
 
-    /** Checks all groups. Requests the positions from the leaders of all partitions; blocks for up to the deadline. */
-    public List<TopicLag> look(long deadlineNanos) {
+    /**
+     * Checks all groups. Requests the positions from the leaders of all partitions, and blocks.
+     *
+     * @param answerNanos how long each request may take
+     */
+    public List<TopicLag> look(long answerNanos) {
         List<TopicLag> all = new ArrayList<>();
         Map<Seat, Integer> idleNow = new HashMap<>();
-        for (HomeGroups.HomeGroup group : groups.groups().all()) {
-            try {
-                Map<String, PositionStanding.Lag> byTopic = new HashMap<>();
-                GroupInspector.Description seen = groups.describe(
-                        Caller.BROKER.in(group.name().namespace()), group.name().name(), deadlineNanos);
-                Explainer explainer = groups.explainer(seen);
-                for (GroupPartition partition : seen.partitions()) {
-                    Explanation why = explainer.why(partition);
-                    if (partition.standing().fault() == null) {
-                        byTopic.merge(partition.topic(), partition.standing().lag(), PositionStanding.Lag::and);
-                    }
-                    // Kafka's clients do not report what they process, so an idle one may be working.
-                    if (why.reason() == Explanation.Reason.OWNER_IDLE
-                            && !seen.summary().isClassic()) {
-                        Seat seat = new Seat(
+        groups.describeEach(
+                groups.groups().all(),
+                group -> Caller.BROKER.in(group.name().namespace()),
+                () -> groups.nanos().getAsLong() + answerNanos,
+                (group, seen) -> {
+                    if (seen.fault() == null) {
+                        check(group.name(), seen.get(), all, idleNow);
+                    } else {
+                        // The group is being deleted, or its shard has moved, or no leader of its partitions answers.
+                        LOG.debug(
+                                "Skipped the lag check of group {}: {}",
                                 group.name(),
-                                partition.topic(),
-                                partition.standing().partition().number());
-                        idleNow.put(seat, idle.getOrDefault(seat, 0) + 1);
-                        found(seat, idleNow.getOrDefault(seat, 0), why.message());
+                                seen.fault().message());
                     }
-                }
-                byTopic.forEach((topic, lag) ->
-                        all.add(new TopicLag(group.name(), topic, lag.records(), lag.bytes(), lag.millis())));
-            } catch (FaultException e) {
-                // The group is being deleted, or its shard moved to another broker, which checks it now.
-                LOG.debug("Skipped the lag check of group {}: {}", group.name(), e.getMessage());
-            }
-        }
+                });
         idle = idleNow;
         return all;
+    }
+
+    private void check(
+            QualifiedName group, GroupInspector.Description seen, List<TopicLag> all, Map<Seat, Integer> idleNow) {
+        Map<String, PositionStanding.Lag> byTopic = new HashMap<>();
+        Explainer explainer = groups.explainer(seen);
+        for (GroupPartition partition : seen.partitions()) {
+            Explanation why = explainer.why(partition);
+            if (partition.standing().fault() == null) {
+                byTopic.merge(partition.topic(), partition.standing().lag(), PositionStanding.Lag::and);
+            }
+            // Kafka's clients do not report what they process, so an idle one may be working.
+            boolean isStalled = why.reason() == Explanation.Reason.OWNER_IDLE
+                    || (why.reason() == Explanation.Reason.OUT_OF_RANGE
+                            && seen.summary().members() > 0);
+            if (isStalled && !seen.summary().isClassic()) {
+                Seat seat = new Seat(
+                        group,
+                        partition.topic(),
+                        partition.standing().partition().number());
+                idleNow.put(seat, idle.getOrDefault(seat, 0) + 1);
+                found(seat, idleNow.getOrDefault(seat, 0), why.message());
+            }
+        }
+        byTopic.forEach((topic, lag) -> all.add(new TopicLag(group, topic, lag.records(), lag.bytes(), lag.millis())));
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.millrace.broker.group;
 
+import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.name.GroupName;
@@ -8,9 +9,11 @@ import io.millrace.error.ErrorCode;
 import io.millrace.protocol.Faults;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.Group;
+import io.millrace.replication.state.Subscription;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** Finds the groups whose home shards this broker leads. Thread safe. */
 record HomeGroups(Partitions partitions) {
@@ -22,6 +25,20 @@ record HomeGroups(Partitions partitions) {
 
         QualifiedName name() {
             return QualifiedName.ofKey(group.name());
+        }
+
+        /** Whether the group still exists, and is not being deleted. */
+        boolean isLive() {
+            Group now = home.groups().get(group.name());
+            return now != null && now.id().equals(id()) && now.state() == Group.State.LIVE;
+        }
+
+        @Nullable
+        Subscription subscription(Topic topic) {
+            return home.groups().subscriptions(id()).stream()
+                    .filter(one -> one.topic().equals(topic.name()))
+                    .findAny()
+                    .orElse(null);
         }
 
         String resource() {

@@ -308,11 +308,16 @@ final class LiveGroup {
             return;
         }
         if (isCurrent) {
-            opened.removeIf(partition -> gone.contains(partition.topic()));
-            on(new GroupEvent.Closed(gone));
+            forget(gone);
         } else {
             nextRefresh.schedule(RETRY_NANOS);
         }
+    }
+
+    /** Removes the partitions of topics whose positions are deleted. */
+    void forget(Set<UUID> topics) {
+        opened.removeIf(partition -> topics.contains(partition.topic()));
+        on(new GroupEvent.Closed(topics));
     }
 
     private QualifiedName qualifiedName() {
@@ -349,7 +354,12 @@ final class LiveGroup {
 
     private static PositionOrder order(PartitionId partition, @Nullable Subscription subscription) {
         return subscription == null || !subscription.covers(partition)
-                ? new PositionOrder(partition, Subscription.Start.AT_START, 0, PositionOrder.Kind.OPEN)
+                ? new PositionOrder(
+                        partition,
+                        Subscription.Start.AT_START,
+                        0,
+                        PositionOrder.Kind.OPEN,
+                        subscription != null && partition.topic().equals(subscription.topicId()))
                 : new PositionOrder(partition, subscription.start(), subscription.value(), PositionOrder.Kind.OPEN);
     }
 

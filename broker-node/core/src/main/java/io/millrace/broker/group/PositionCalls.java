@@ -1,5 +1,6 @@
 package io.millrace.broker.group;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.metadata.image.IdBytes;
@@ -18,10 +19,11 @@ import io.millrace.internal.v1.PositionsResponse;
 import io.millrace.protocol.Faults;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Subscription;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The Positions call between brokers, which reads and changes a group's positions in one shard. Thread safe. */
@@ -38,34 +40,57 @@ final class PositionCalls {
 
     private CompletableFuture<PositionsResponse> handle(PositionsRequest request, CallScope scope) {
         Route route = new Route(request.getShard(), request.getMetadataVersion(), request.getArrivalVersion());
-        return answer(scope, route, IdBytes.requested(request.getGroupId()), orders(request), request.getBarrier())
-                .thenApply(this::encode);
+        UUID group = IdBytes.requested(request.getGroupId());
+        if (request.getOrdersCount() > 0) {
+            return answer(scope, group, orders(request)).thenApply(this::encode);
+        }
+        List<UUID> groups = new ArrayList<>(List.of(group));
+        request.getMoreGroupIdsList().forEach(id -> groups.add(IdBytes.requested(id)));
+        return read(scope, route, groups, request.getBarrier())
+                .thenApply(all -> encode(all.get(0)).toBuilder()
+                        .addAllMore(Lists.transform(all.subList(1, all.size()), this::encode))
+                        .build());
     }
 
-    private CompletableFuture<List<PositionStanding>> answer(
-            CallScope scope, Route route, UUID group, List<PositionOrder> orders, boolean isConfirmed) {
-        Supplier<List<PositionStanding>> answer = () -> led.answer(route.shard(), group, orders, scope.deadlineNanos());
-        if (!orders.isEmpty()) {
-            return scope.supply(answer);
-        }
+    private CompletableFuture<List<PositionStanding>> answer(CallScope scope, UUID group, List<PositionOrder> orders) {
+        return scope.supply(() -> led.answer(group, orders, scope.deadlineNanos()));
+    }
+
+    private CompletableFuture<List<List<PositionStanding>>> read(
+            CallScope scope, Route route, List<UUID> groups, boolean isConfirmed) {
         return led.partitions()
                 .readable(scope, route, isConfirmed)
-                .thenCompose(readable -> led.partitions().covering(route, shard -> scope.supply(answer)));
+                .thenCompose(readable ->
+                        led.partitions().covering(route, shard -> scope.supply(() -> led.read(route.shard(), groups))));
+    }
+
+    /** Runs {@link LedPositions#answer} at the leader of a shard. */
+    CompletableFuture<List<PositionStanding>> call(Destination leader, UUID group, List<PositionOrder> orders) {
+        return leader.isLocal()
+                ? answer(leader.scope(), group, orders)
+                : leader.call(
+                                PeerServiceGrpc.getPositionsMethod(),
+                                encode(leader.route(), group, orders).build())
+                        .thenApply(PositionCalls::decode);
     }
 
     /**
-     * Runs {@link LedPositions#answer} at the leader of a shard.
+     * Runs {@link LedPositions#read} at the leader of a shard.
      *
-     * @param isConfirmed whether the leader confirms its leadership before a read
+     * @param isConfirmed whether the leader confirms its leadership first
      */
-    CompletableFuture<List<PositionStanding>> call(
-            Destination leader, UUID group, List<PositionOrder> orders, boolean isConfirmed) {
+    CompletableFuture<List<List<PositionStanding>>> read(Destination leader, List<UUID> groups, boolean isConfirmed) {
         if (leader.isLocal()) {
-            return answer(leader.scope(), leader.route(), group, orders, isConfirmed);
+            return read(leader.scope(), leader.route(), groups, isConfirmed);
         }
-        PositionsRequest request =
-                encode(leader.route(), group, orders).setBarrier(isConfirmed).build();
-        return leader.call(PeerServiceGrpc.getPositionsMethod(), request).thenApply(PositionCalls::decode);
+        PositionsRequest request = encode(leader.route(), groups.get(0), List.of())
+                .addAllMoreGroupIds(Lists.transform(groups.subList(1, groups.size()), IdBytes::of))
+                .setBarrier(isConfirmed)
+                .build();
+        return leader.call(PeerServiceGrpc.getPositionsMethod(), request)
+                .thenApply(response -> Stream.concat(Stream.of(response), response.getMoreList().stream())
+                        .map(PositionCalls::decode)
+                        .toList());
     }
 
     private static PositionsRequest.Builder encode(Route route, UUID group, List<PositionOrder> orders) {
@@ -79,9 +104,11 @@ final class PositionCalls {
                     .setPartition(partition(order.partition()))
                     .setStart(order.start().number())
                     .setValue(order.value())
+                    .setAdded(order.isAdded())
                     .setKind(
                             switch (order.kind()) {
                                 case OPEN -> PositionOrderKind.OPEN;
+                                case PLAN_OPEN -> PositionOrderKind.PLAN_OPEN;
                                 case RESET -> PositionOrderKind.RESET;
                                 case PLAN_RESET -> PositionOrderKind.PLAN_RESET;
                             });
@@ -98,10 +125,12 @@ final class PositionCalls {
                         order.getValue(),
                         switch (order.getKind()) {
                             case OPEN -> PositionOrder.Kind.OPEN;
+                            case PLAN_OPEN -> PositionOrder.Kind.PLAN_OPEN;
                             case RESET -> PositionOrder.Kind.RESET;
                             case PLAN_RESET -> PositionOrder.Kind.PLAN_RESET;
                             case UNRECOGNIZED -> throw notUnderstood();
-                        }))
+                        },
+                        order.getAdded()))
                 .toList();
     }
 
@@ -129,6 +158,9 @@ final class PositionCalls {
     private io.millrace.internal.v1.PositionStanding encode(PositionStanding one) {
         io.millrace.internal.v1.PositionStanding.Builder wire =
                 io.millrace.internal.v1.PositionStanding.newBuilder().setPartition(partition(one.partition()));
+        if (one.lag().blockedAt() >= 0) {
+            wire.setBlockedAt(one.lag().blockedAt());
+        }
         Fault fault = one.fault();
         return fault != null
                 ? wire.setError(faults.encode(fault)).build()
@@ -163,7 +195,11 @@ final class PositionCalls {
                                 idOrNull(one.getOwner()),
                                 one.getLogStart(),
                                 one.getLogEnd(),
-                                new PositionStanding.Lag(one.getLagRecords(), one.getLagBytes(), one.getLagMillis()),
+                                new PositionStanding.Lag(
+                                        one.getLagRecords(),
+                                        one.getLagBytes(),
+                                        one.getLagMillis(),
+                                        one.hasBlockedAt() ? one.getBlockedAt() : -1),
                                 one.getChangedAtMicros(),
                                 PositionStanding.NOT_TOLD,
                                 new PositionStanding.Commit(

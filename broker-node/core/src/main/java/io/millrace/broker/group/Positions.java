@@ -7,8 +7,10 @@ import io.millrace.broker.fetch.Fetches;
 import io.millrace.broker.fetch.Fetches.StartPoint;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Groups;
+import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Partitions.Place;
+import io.millrace.broker.metadata.routing.PositionOrder;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
@@ -20,20 +22,26 @@ import io.millrace.replication.state.CommandOutcome;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Position;
 import io.millrace.replication.state.ShardCommand;
+import io.millrace.replication.state.Subscription.Start;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * Claims, commits and reads positions of groups. Each position is stored in the shard of its partition, and is fenced
  * by the epoch of its owner. Thread safe; calls block for up to their deadline. A fault of one part is the answer for
  * that part; a thrown fault concerns the whole call.
  */
-public record Positions(Partitions partitions, Groups groups, Fetches fetches, LongSupplier nanos) {
+public record Positions(
+        Partitions partitions, Groups groups, Fetches fetches, GroupPositions everywhere, LongSupplier nanos) {
     /** @param ownerEpoch 0: one above the current epoch */
     public record ClaimPart(String topic, int partition, long ownerEpoch) {}
 
@@ -50,9 +58,11 @@ public record Positions(Partitions partitions, Groups groups, Fetches fetches, L
     /**
      * The current position of a group, and the partition's bounds.
      *
+     * @param offset where the group's next reader begins
      * @param committedAtMicros date at which the position was committed or set
      */
-    public record Standing(int partition, Position position, PartitionStatus status, long committedAtMicros) {}
+    public record Standing(
+            int partition, Position position, long offset, PartitionStatus status, long committedAtMicros) {}
 
     /**
      * Claims partitions. Members claim under the epochs that their coordinator assigned. Other callers claim under the
@@ -66,29 +76,23 @@ public record Positions(Partitions partitions, Groups groups, Fetches fetches, L
         UUID group = isMember
                 ? groups.id(caller.qualify(groupName), deadlineNanos)
                 : groups.withoutMembers(caller.qualify(groupName), deadlineNanos);
-        List<Runnable> initialised = new ArrayList<>();
-        for (ClaimPart part : parts) {
-            if (part.ownerEpoch() == 0) {
-                Supplier<?> result = attempt(
-                        part.topic(),
-                        part.partition(),
-                        deadlineNanos,
-                        () -> initialise(caller, group, start, part, deadlineNanos));
-                initialised.add(() -> {
-                    var unused = result.get();
-                });
-            } else {
-                // The coordinator has created the position.
-                initialised.add(() -> {});
-            }
-        }
+        Map<String, ItemResult<Boolean>> begun = new HashMap<>();
+        parts.stream()
+                .filter(part -> part.ownerEpoch() == 0) // For a member, the coordinator has created the position.
+                .collect(Collectors.groupingBy(ClaimPart::topic))
+                .forEach((topic, some) ->
+                        begun.put(topic, ItemResult.attempt(() -> begin(caller, group, start, some, deadlineNanos))));
         List<Supplier<ShardCommand.PositionClaimed>> claimed = new ArrayList<>();
-        for (int i = 0; i < parts.size(); i++) {
-            ClaimPart part = parts.get(i);
-            Runnable before = initialised.get(i);
+        for (ClaimPart part : parts) {
             claimed.add(attempt(part.topic(), part.partition(), deadlineNanos, () -> {
-                before.run();
                 Place place = partitions.place(caller, null, part.topic(), part.partition());
+                if (part.ownerEpoch() == 0 && !isChosen(place, group)) {
+                    var unused = Objects.requireNonNull(begun.get(part.topic())).get();
+                    if (start instanceof StartPoint.AtOffset) {
+                        moveTo(caller, place, group, start, deadlineNanos);
+                    }
+                }
+
                 return place.shard()
                         .execute(
                                 new ShardCommand.ClaimPosition(
@@ -100,40 +104,82 @@ public record Positions(Partitions partitions, Groups groups, Fetches fetches, L
         for (int i = 0; i < parts.size(); i++) {
             ClaimPart part = parts.get(i);
             Supplier<ShardCommand.PositionClaimed> result = claimed.get(i);
-            answers.add(answer(caller.qualify(groupName), () -> asReadable(caller, part, result.get())));
+            answers.add(answer(caller.qualify(groupName), () -> asReadable(caller, group, part, result.get())));
         }
         return answers;
     }
 
-    /** Raises the log start of a claim: expired records are lost to the group, though they may still be stored. */
+    /** Returns a claim as readers see the log: expired records are lost to the group, though they may still be stored. */
     private ShardCommand.PositionClaimed asReadable(
-            Caller caller, ClaimPart part, ShardCommand.PositionClaimed claimed) {
-        long start = partitions
-                .place(caller, null, part.topic(), part.partition())
-                .status()
-                .logStart();
-        return start <= claimed.logStart()
-                ? claimed
-                : new ShardCommand.PositionClaimed(
-                        claimed.ownerEpoch(),
-                        claimed.position(),
-                        start,
-                        claimed.logEnd(),
-                        claimed.lostFrom(),
-                        Math.max(claimed.lostTo(), start));
+            Caller caller, UUID group, ClaimPart part, ShardCommand.PositionClaimed claimed) {
+        Place place = partitions.place(caller, null, part.topic(), part.partition());
+        PartitionStatus status = place.status();
+        Position position = place.shard().groups().position(place.id(), group);
+        long offset = position == null || position.ownerEpoch() != claimed.ownerEpoch()
+                ? claimed.position()
+                : LedPositions.next(place, position);
+        return new ShardCommand.PositionClaimed(
+                claimed.ownerEpoch(),
+                offset,
+                status.logStart(),
+                status.logEnd(),
+                offset,
+                Math.max(offset, status.logStart()));
     }
 
-    private CompletableFuture<CommandOutcome<ShardCommand.PositionInitialised>> initialise(
-            Caller caller, UUID group, StartPoint start, ClaimPart part, long deadlineNanos) {
-        Place place = partitions.place(caller, null, part.topic(), part.partition());
+    private static boolean isChosen(Place place, UUID group) {
         Position position = place.shard().groups().position(place.id(), group);
-        if (position != null) {
-            return CompletableFuture.completedFuture(
-                    new CommandOutcome<>(new ShardCommand.PositionInitialised(position, false)));
+        return position != null && position.isChosen();
+    }
+
+    /**
+     * Creates the group's positions in all partitions of a topic, unless the claimed ones are in use. An offset applies
+     * only to the claimed partitions.
+     */
+    private boolean begin(Caller caller, UUID group, StartPoint start, List<ClaimPart> parts, long deadlineNanos) {
+        Topic topic = partitions.topic(caller, parts.get(0).topic());
+        List<Place> unused = ItemResult.each(parts, part -> partitions.place(topic, part.partition())).stream()
+                .filter(place -> place.fault() == null && !isChosen(place.get(), group))
+                .map(ItemResult::get)
+                .toList();
+        if (unused.isEmpty()) {
+            return false;
         }
+        if (start instanceof StartPoint.AtOffset) {
+            everywhere.require(
+                    group,
+                    unused.stream()
+                            .map(place -> new PositionOrder(
+                                    place.id(),
+                                    Start.AT_OFFSET,
+                                    fetches.find(caller, place, start).offset(),
+                                    PositionOrder.Kind.OPEN))
+                            .toList(),
+                    deadlineNanos);
+        }
+        if (start instanceof StartPoint.AtTime at) {
+            everywhere.begin(group, topic, null, Start.AT_TIME, at.timestampMillis(), deadlineNanos);
+        } else {
+            everywhere.begin(
+                    group,
+                    topic,
+                    null,
+                    start instanceof StartPoint.AtEnd ? Start.AT_END : Start.AT_START,
+                    0,
+                    deadlineNanos);
+        }
+        return true;
+    }
+
+    /** Moves a position that the claim of another partition has created at the log start. */
+    private void moveTo(Caller caller, Place place, UUID group, StartPoint start, long deadlineNanos) {
         long offset = fetches.find(caller, place, start).offset();
-        return place.shard()
-                .execute(new ShardCommand.InitPosition(place.status().handle(), group, offset), deadlineNanos);
+        Position known = place.shard().groups().position(place.id(), group);
+        if (known != null && !known.isChosen() && known.offset() != offset) {
+            var set = new ShardCommand.SetPosition(place.status().handle(), group, known.ownerEpoch() + 1, offset);
+            Waiting.await(place.shard().execute(set, deadlineNanos), place.resource(), deadlineNanos, nanos)
+                    .orThrow(place.resource());
+        }
     }
 
     /** Moves positions forward. Committing the same position again is no error. */
@@ -188,6 +234,7 @@ public record Positions(Partitions partitions, Groups groups, Fetches fetches, L
                                 : new Answer.Value<>(new Standing(
                                         number,
                                         position,
+                                        LedPositions.next(place, position),
                                         place.status(),
                                         place.shard().time().date(position.changedAtMicros()))));
             } catch (FaultException e) {

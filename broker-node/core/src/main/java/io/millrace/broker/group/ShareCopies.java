@@ -56,7 +56,7 @@ public record ShareCopies(ClassicGroups classic) {
     }
 
     private void makeShareGroup(QualifiedName name, long deadlineNanos) {
-        if (classic.hasPositions(name, deadlineNanos)) {
+        if (!classic.clearUnusedPositions(name, deadlineNanos)) {
             throw ShareGroups.otherKind(name);
         }
         ClassicGroups.Opened group = Objects.requireNonNull(classic.open(name, true, deadlineNanos));

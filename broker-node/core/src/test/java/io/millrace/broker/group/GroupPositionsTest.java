@@ -33,7 +33,7 @@ final class GroupPositionsTest {
         Queue<Runnable> tasks = new ArrayDeque<>();
         GroupPositions positions = new GroupPositions(
                 new ShardCommands(partitions, 1, router, router.clock()),
-                new PositionCalls(router, new LedPositions(partitions, null, router.clock())),
+                new PositionCalls(router, new LedPositions(partitions, router.clock())),
                 tasks::add);
 
         positions.lags(new UUID(1, 1), ClusterImage.EMPTY, List.of(1), lags -> events.add("measured"));

@@ -2,6 +2,7 @@ package io.millrace.broker.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.replication.read.PositionReads;
 import io.millrace.replication.state.ShardCommand;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -14,12 +15,14 @@ final class LateCommitTest {
         try (OneShard broker = new OneShard(directory)) {
             ClassicGroups.Opened group = broker.open("readers");
             broker.commit(group);
-            assertThat(broker.shard.groups().standings(group.id())).hasSize(1);
+            assertThat(new PositionReads(broker.shard.groups(), broker.shard.stored()).standings(group.id()))
+                    .hasSize(1);
 
             broker.execute(new ShardCommand.RetireGroup(group.id()));
             broker.execute(new ShardCommand.DropGroup(group.id()));
             broker.commit(group);
-            assertThat(broker.shard.groups().standings(group.id())).isEmpty();
+            assertThat(new PositionReads(broker.shard.groups(), broker.shard.stored()).standings(group.id()))
+                    .isEmpty();
         }
     }
 }

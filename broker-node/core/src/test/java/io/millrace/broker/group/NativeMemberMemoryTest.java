@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.broker.access.Caller;
-import io.millrace.broker.group.state.GroupAction;
 import io.millrace.broker.group.state.MemberFacts;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
@@ -24,24 +23,10 @@ final class NativeMemberMemoryTest {
     private static final Set<String> MANY_TOPICS =
             IntStream.range(0, 1000).mapToObj(i -> "t".repeat(245) + i).collect(Collectors.toSet());
 
-    private static final class Silent implements MemberListener {
-        @Override
-        public void deliver(GroupAction.Message message) {}
-
-        @Override
-        public void next() {}
-
-        @Override
-        public void end() {}
-
-        @Override
-        public void moved() {}
-    }
-
     private static GroupCoordinator.Member join(OneShard broker, int member, Set<String> topics) {
         MemberFacts facts = new MemberFacts("", "", "", "", topics, TimeUnit.MINUTES.toNanos(30), 0, false);
         Joining joining = new Joining("g", new UUID(0, member), facts, Subscription.Start.AT_START, 0, List.of());
-        return broker.groups.coordinator().join(Caller.BROKER, joining, new Silent(), broker.deadline);
+        return broker.groups.coordinator().join(Caller.BROKER, joining, new SilentMember(), broker.deadline);
     }
 
     private static int members(OneShard broker) {

@@ -9,6 +9,7 @@ import io.millrace.broker.fetch.ReadResources;
 import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.BrokerTransitions;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.KeyRange;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.ShardEntry;
@@ -47,7 +48,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The groups of a broker without front-ends. It has one data shard with one partition. */
+/** The groups of a broker without front-ends. It has one data shard with one topic, which begins with one partition. */
 final class OneShard implements AutoCloseable {
     static final int SHARD = 1;
     static final PartitionId PARTITION = new PartitionId(new UUID(1, 1), 0);
@@ -58,6 +59,7 @@ final class OneShard implements AutoCloseable {
     final long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
     final Shard shard;
     final GroupCore groups;
+    private volatile ClusterImage image = image(1);
     private final ShardCommands commands;
     private final ShardLog log;
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
@@ -77,8 +79,8 @@ final class OneShard implements AutoCloseable {
                 new Shard(SHARD, log, index, ShardConfig.DEFAULT, Time.system(), System::nanoTime, ShardListener.NONE);
         shard = led;
         led.start(LocalReplicatedLog.open(log, led.machine(), 1, Hook.NONE));
-        Partitions partitions = new Partitions(
-                OneShard::image, id -> id == SHARD ? led : null, Routes.alone(1, id -> led.leadership()));
+        Partitions partitions =
+                new Partitions(() -> image, id -> id == SHARD ? led : null, Routes.alone(1, id -> led.leadership()));
         commands = new ShardCommands(
                 partitions, 100, Router.standalone(partitions::image, System::nanoTime), System::nanoTime);
         Groups known = new Groups(partitions, commands, new Random(1));
@@ -108,6 +110,13 @@ final class OneShard implements AutoCloseable {
         commands.execute(SHARD, command, "test", deadline);
     }
 
+    void addPartition() {
+        int count = image.topics().all().get(0).partitions().size();
+        execute(new ShardCommand.CreatePartitions(
+                List.of(new ShardCommand.NewPartition(new PartitionId(PARTITION.topic(), count), 0, 0))));
+        image = image(count + 1);
+    }
+
     /** Creates a classic group. */
     ClassicGroups.Opened open(String name) {
         return Objects.requireNonNull(groups.classic().open(Namespace.DEFAULT.qualify(name), true, deadline));
@@ -117,7 +126,7 @@ final class OneShard implements AutoCloseable {
         groups.classic().store(group, 1, List.of(new ShardCommand.StoredPosition(PARTITION, 0, -1, "")), deadline);
     }
 
-    private static ClusterImage image() {
+    private static ClusterImage image(int partitions) {
         ClusterImage formed = ((ClusterImage.Outcome.Changed) BrokerTransitions.form(
                         ClusterImage.EMPTY,
                         new UUID(1, 1),
@@ -125,8 +134,9 @@ final class OneShard implements AutoCloseable {
                                 new ShardEntry(0, ShardEntry.Kind.METADATA, List.of(1)),
                                 new ShardEntry(SHARD, ShardEntry.Kind.DATA, List.of(1)))))
                 .image();
-        Topic.Partition only =
-                new Topic.Partition(KeyRange.divide(1).get(0), List.of(), List.of(new Topic.Link(SHARD, 0, 0)));
+        List<Topic.Partition> all = KeyRange.divide(partitions).stream()
+                .map(range -> new Topic.Partition(range, List.of(), List.of(new Topic.Link(SHARD, 0, 0))))
+                .toList();
         Topic topic = new Topic(
                 PARTITION.topic(),
                 Namespace.DEFAULT,
@@ -134,20 +144,20 @@ final class OneShard implements AutoCloseable {
                 Topic.State.LIVE,
                 Placement.RANGES,
                 1,
-                List.of(only),
+                all,
                 Map.of(),
                 Map.of(),
                 List.of(),
                 Map.of());
         return new ClusterImage(
                 formed.clusterId(),
-                formed.version(),
+                formed.version() + partitions,
                 formed.brokers(),
                 formed.shards(),
                 TopicSet.of(List.of(topic)),
                 formed.slots(),
                 0,
-                formed.formats(),
+                Formats.NEWEST,
                 formed.access(),
                 formed.namespaces(),
                 formed.layout(),

@@ -23,6 +23,7 @@ import io.millrace.kafka.group.state.ConsumerHeartbeat;
 import io.millrace.kafka.group.state.ConsumerSnapshot;
 import io.millrace.kafka.group.state.Join;
 import io.millrace.kafka.group.state.KafkaGroup;
+import io.millrace.kafka.group.state.NamedPartition;
 import io.millrace.kafka.group.state.Snapshot;
 import io.millrace.kafka.group.state.StoredGroup;
 import io.millrace.kafka.metrics.Rebalances;
@@ -214,7 +215,22 @@ public final class KafkaGroupCoordinator implements ClassicLink.Coordinator {
                     }
                     admit(login, group, group.state().growth(member, assignments));
                     return group.sync(number -> group.state()
-                            .sync(number, member, instance, generation, type, protocol, assignments, thread.nanos()));
+                                    .sync(
+                                            number,
+                                            member,
+                                            instance,
+                                            generation,
+                                            type,
+                                            protocol,
+                                            assignments,
+                                            thread.nanos()))
+                            .thenApply(synced -> {
+                                new AssignedTopics(synced.protocolType())
+                                        .of(synced.assignment())
+                                        .forEach(topic ->
+                                                groups.assigned(login.caller(), group.opened, topic.getName()));
+                                return synced;
+                            });
                 }));
     }
 
@@ -238,7 +254,7 @@ public final class KafkaGroupCoordinator implements ClassicLink.Coordinator {
         LongConsumer admit = bytes -> groups.memory().admit(login, bytes, GroupName.resource(name));
         return asMember(login.caller(), name, group -> {
             if (group != null) {
-                return group.heartbeat(beat, login, admit);
+                return heartbeat(group, beat, login, admit);
             }
             short error = missingConsumers.error(beat);
             if (error != KafkaError.NONE) {
@@ -246,9 +262,20 @@ public final class KafkaGroupCoordinator implements ClassicLink.Coordinator {
             }
             admit.accept(RunningGroup.heapBytes(name) + missingConsumers.growth(beat));
             return running.with(
-                    login.caller().qualify(name),
-                    true,
-                    created -> present(created).heartbeat(beat, login, admit));
+                    login.caller().qualify(name), true, created -> heartbeat(present(created), beat, login, admit));
+        });
+    }
+
+    private CompletableFuture<Action.Reconciled> heartbeat(
+            RunningGroup group, ConsumerHeartbeat beat, ConnectionLogin login, LongConsumer admit) {
+        return group.heartbeat(beat, login, admit).thenApply(reconciled -> {
+            if (reconciled.assignment() != null) {
+                reconciled.assignment().stream()
+                        .map(NamedPartition::topic)
+                        .distinct()
+                        .forEach(topic -> groups.assigned(login.caller(), group.opened, topic));
+            }
+            return reconciled;
         });
     }
 
@@ -287,7 +314,7 @@ public final class KafkaGroupCoordinator implements ClassicLink.Coordinator {
                     GroupName.resource(name),
                     "The name of a share group must have at most " + ShareGroups.MAX_NAME_LENGTH + " characters.");
         }
-        if (groups.hasPositions(name, thread.deadline(READ_NANOS))) {
+        if (!groups.clearUnusedPositions(name, thread.deadline(READ_NANOS))) {
             throw ShareGroups.otherKind(name);
         }
     }

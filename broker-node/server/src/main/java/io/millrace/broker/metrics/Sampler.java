@@ -131,7 +131,7 @@ public final class Sampler {
     }
 
     private void ask(long now) {
-        lags = orElse(() -> groups.look(now + ANSWER_NANOS), lags);
+        lags = orElse(() -> groups.look(ANSWER_NANOS), lags);
         List<TopicSizes.Size> sizesBefore = topicSizes;
         topicSizes = orElse(topics::look, topicSizes);
         topicRates = rates(sizesBefore, topicSizes, (now - lastLookNanos) / 1e9);

@@ -31,6 +31,7 @@ public final class BackgroundWork {
 
     private static final Duration RECONCILE_EVERY = Duration.ofSeconds(10);
     private static final Duration DEAD_LETTERS_EVERY = Duration.ofSeconds(1);
+    private static final Duration POSITIONS_EVERY = Duration.ofMillis(500);
     private static final Duration LISTENERS_EVERY = Duration.ofSeconds(30);
 
     private BackgroundWork() {}
@@ -59,6 +60,12 @@ public final class BackgroundWork {
             core.groups().admin().reconcile(CoreParts.METADATA_TIMEOUT.toNanos());
             core.groups().expiry().run();
         });
+        host.newTasks("group positions")
+                .every(
+                        "group-positions",
+                        Duration.ZERO,
+                        POSITIONS_EVERY,
+                        core.groups().completion()::run);
         ControllerRuntime<PendingQueues> queues = host.parts()
                 .add(
                         "pending queues",

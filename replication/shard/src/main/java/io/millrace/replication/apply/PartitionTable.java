@@ -131,7 +131,7 @@ public final class PartitionTable {
                 partition.logStart(),
                 partition.logEnd(),
                 partition.stableEnd(),
-                Math.min(partition.records(), partition.logEnd() - partition.logStart()),
+                partition.retainedRecords(),
                 partition.bytes(),
                 partition.leaderEpoch(),
                 partition.maxTimestamp(),

@@ -82,7 +82,7 @@ final class TopicPartitions {
         }
         status = new TopicStatus(
                 topic,
-                status.records() + partition.records() - (before == null ? 0 : before.records()),
+                status.records() + partition.retainedRecords() - (before == null ? 0 : before.retainedRecords()),
                 status.bytes() + partition.bytes() - (before == null ? 0 : before.bytes()),
                 status.ends() + partition.logEnd() - (before == null ? 0 : before.logEnd()));
         return before == null;
@@ -98,7 +98,7 @@ final class TopicPartitions {
         size--;
         status = new TopicStatus(
                 topic,
-                status.records() - before.records(),
+                status.records() - before.retainedRecords(),
                 status.bytes() - before.bytes(),
                 status.ends() - before.logEnd());
         return true;

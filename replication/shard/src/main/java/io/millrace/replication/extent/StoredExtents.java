@@ -7,6 +7,7 @@ import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.row.EpochRow;
 import io.millrace.replication.state.row.PartitionRow;
+import io.millrace.storage.ExtentSource;
 import io.millrace.storage.PartitionIndex;
 import io.millrace.storage.ShardLog;
 import io.millrace.storage.StorageException;
@@ -50,6 +51,11 @@ public final class StoredExtents {
         if (shardLog.damaged() && hasTruncatedFile()) {
             damaged.foundUnlisted();
         }
+    }
+
+    /** Returns the bytes of the extents. */
+    public ExtentSource source() {
+        return shardLog;
     }
 
     /** Repairs damaged extents. */

@@ -3,6 +3,7 @@ package io.millrace.replication.shard;
 import io.millrace.error.FaultException;
 import io.millrace.replication.Executed;
 import io.millrace.replication.read.LogStarts;
+import io.millrace.replication.read.PositionReads;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
@@ -110,7 +111,11 @@ public final class RetentionSweep {
         List<TrimPartition> trims = found == null ? List.of() : found;
         List<CompletableFuture<CommandResult>> trimmed = new ArrayList<>();
         long deadline = nanoTime.getAsLong() + Executed.TIMEOUT.toNanos();
-        trims.forEach(trim -> trimmed.add(shard.propose(trim, deadline)));
+        PositionReads positions = new PositionReads(shard.groups(), shard.stored());
+        for (TrimPartition trim : trims) {
+            var unused = shard.executeTogether(positions.advancesBefore(trim), deadline);
+            trimmed.add(shard.propose(trim, deadline));
+        }
         // A refused trim means that the partition was deleted, or has become a mirror, in the meantime.
         for (int i = 0; i < trims.size(); i++) {
             if (Executed.await(trimmed.get(i), shard.id(), "record expiration") instanceof PartitionTrimmed done

@@ -88,6 +88,11 @@ public record Partition(
         return Math.max(lastStableOffset, logStart);
     }
 
+    /** Returns how many offsets from the log start on are in use. Markers and aborted records count. */
+    public long retainedRecords() {
+        return Math.min(records, logEnd - logStart); // The first extent may begin below the log start.
+    }
+
     /** Returns the log end without trailing markers. */
     public long recordsEnd() {
         return markers.end() == logEnd ? markers.runStart() : logEnd;

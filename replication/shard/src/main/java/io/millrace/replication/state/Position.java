@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param offset the next offset to read
  * @param ownerEpoch 0: no member has claimed it yet
  * @param owner member that claimed it; null: it has no owner
- * @param leaderEpoch of the last record before the offset; -1: not known. Lower values encode resets by Kafka's clients
+ * @param leaderEpoch of the last record before the offset; -1: not known. Lower values encode resets to the log start
  * @param metadata of the last commit; at most {@link #MAX_METADATA_BYTES} in UTF-8
  * @param changedAtMicros shard time at which the offset was last initialised, committed or reset
  * @param pending offsets of open transactions, in the order of their arrival
@@ -29,6 +29,9 @@ public record Position(
 
     /** A commit with this leader epoch or a lower one is a reset to the log start. */
     public static final int RESET_EPOCH = -3;
+
+    /** The leader epoch of a commit of Kafka's "earliest" offset, which is stored as offset 0. */
+    public static final int EARLIEST_EPOCH = -2;
 
     public Position {
         pending = List.copyOf(pending);
@@ -60,6 +63,16 @@ public record Position(
     /** Whether the offset was chosen by a reset, and no consumer has committed since. */
     public boolean isReset() {
         return origin == Origin.RESET || leaderEpoch <= RESET_EPOCH;
+    }
+
+    /** Whether the position means the log start, wherever that is when the group reads next. A commit ends this. */
+    public boolean followsLogStart() {
+        return leaderEpoch <= EARLIEST_EPOCH;
+    }
+
+    /** Whether somebody has committed, set or claimed the offset. Otherwise the broker has only filled it in. */
+    public boolean isChosen() {
+        return origin != Origin.INITIAL || owner != null;
     }
 
     /** Whether the group's consumers use the position in this cluster, so that a link must not replace it. */

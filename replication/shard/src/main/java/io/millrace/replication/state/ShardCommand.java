@@ -177,10 +177,20 @@ public sealed interface ShardCommand<R extends CommandResult> {
         }
     }
 
-    /** Stores where a group begins to read topics. An earlier subscription to the same topic is kept. */
-    record Subscribe(UUID group, List<Subscription> subscriptions) implements ShardCommand<GroupChanged> {
+    /**
+     * Stores where a group begins to read topics. An earlier subscription to the same topic is kept.
+     *
+     * @param ended the topics whose subscriptions are deleted; needs formats 5
+     */
+    record Subscribe(UUID group, List<Subscription> subscriptions, List<String> ended)
+            implements ShardCommand<GroupChanged> {
         public Subscribe {
             subscriptions = List.copyOf(subscriptions);
+            ended = List.copyOf(ended);
+        }
+
+        public Subscribe(UUID group, List<Subscription> subscriptions) {
+            this(group, subscriptions, List.of());
         }
     }
 

@@ -14,6 +14,7 @@ import io.millrace.internal.v1.ImportStep;
 import io.millrace.replication.Isolation;
 import io.millrace.replication.TestBatches;
 import io.millrace.replication.apply.ShardMachine;
+import io.millrace.replication.read.PositionReads;
 import io.millrace.replication.state.EntryHeader;
 import io.millrace.replication.state.MessageIds;
 import io.millrace.replication.state.NewBatch;
@@ -234,8 +235,9 @@ class ReassignmentStateTest {
         run(List.of(P0), action -> {});
         target.execute(new EndReassignment(ID, true, 9, 100));
         target.execute(new InitPosition(1, group, 0));
-        assertThat(target.shard.groups().standings(group)).hasSize(1);
-        assertThatThrownBy(() -> source.shard.groups().standings(group))
+        assertThat(new PositionReads(target.shard.groups(), target.shard.stored()).standings(group))
+                .hasSize(1);
+        assertThatThrownBy(() -> new PositionReads(source.shard.groups(), source.shard.stored()).standings(group))
                 .hasMessageContaining("moving to another shard");
     }
 

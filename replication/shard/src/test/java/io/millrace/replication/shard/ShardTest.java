@@ -20,6 +20,7 @@ import io.millrace.replication.PartitionWatch;
 import io.millrace.replication.ReadBatches;
 import io.millrace.replication.ShardRig;
 import io.millrace.replication.TestBatches;
+import io.millrace.replication.read.PositionReads;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.EpochStart;
 import io.millrace.replication.state.NewBatch;
@@ -246,7 +247,9 @@ class ShardTest {
             rig.execute(new ShardCommand.InitPosition(handle, group, 0));
             rig.time.advance(Duration.ofMinutes(3));
 
-            GroupStanding standing = rig.shard.groups().standings(group).get(0);
+            GroupStanding standing = new PositionReads(rig.shard.groups(), rig.shard.stored())
+                    .standings(group)
+                    .get(0);
             assertThat(rig.shard.time().nowMillis() - standing.nextMillis()).isEqualTo(180_000);
             assertThat(rig.shard.time().ageMillis(standing.position().changedAtMicros()))
                     .isEqualTo(180_000);

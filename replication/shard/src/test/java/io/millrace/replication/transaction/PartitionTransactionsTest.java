@@ -12,6 +12,7 @@ import io.millrace.replication.ReadBatches;
 import io.millrace.replication.ShardRig;
 import io.millrace.replication.TestBatches;
 import io.millrace.replication.apply.ShardMachine;
+import io.millrace.replication.read.PositionReads;
 import io.millrace.replication.state.CommandResult.Refused;
 import io.millrace.replication.state.NewBatch;
 import io.millrace.replication.state.Position;
@@ -217,7 +218,11 @@ class PartitionTransactionsTest {
         assertThat(rig.execute(pending(99, 5))).isInstanceOf(Refused.class);
         rig.execute(store(3));
         end(1, 1, true);
-        assertThat(rig.shard.groups().standings(GROUP).get(0).position().offset())
+        assertThat(new PositionReads(rig.shard.groups(), rig.shard.stored())
+                        .standings(GROUP)
+                        .get(0)
+                        .position()
+                        .offset())
                 .isEqualTo(3);
     }
 
@@ -228,7 +233,9 @@ class PartitionTransactionsTest {
         end(1, 1, true);
         end(2, 1, true);
         rig.execute(store(2));
-        GroupStanding standing = rig.shard.groups().standings(GROUP).get(0);
+        GroupStanding standing = new PositionReads(rig.shard.groups(), rig.shard.stored())
+                .standings(GROUP)
+                .get(0);
         assertThat(standing.lagRecords()).isZero();
         assertThat(standing.nextMillis()).isEqualTo(-1);
         rig.execute(new ShardCommand.TrimPartition(P0, 2));

@@ -2,6 +2,7 @@ package io.millrace.broker.reassign.model;
 
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.replication.TestBatches;
+import io.millrace.replication.read.PositionReads;
 import io.millrace.replication.read.TransactionReads;
 import io.millrace.replication.state.NewBatch;
 import io.millrace.replication.state.PartitionId;
@@ -48,7 +49,9 @@ final class Copier {
 
     private void begin() {
         clients.readEverywhere(
-                Clients.shardsOf(INPUT.topic()), shard -> shard.groups().standings(GROUP), found -> {
+                Clients.shardsOf(INPUT.topic()),
+                shard -> new PositionReads(shard.groups(), shard.stored()).standings(GROUP),
+                found -> {
                     Invariants.require(
                             found.stream()
                                             .flatMap(List::stream)

@@ -4,6 +4,7 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.replica.TopicEntries;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.Compression;
+import io.millrace.replication.read.PositionReads;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
@@ -268,8 +269,9 @@ final class RandomRequests {
             Invariants.require(
                     shard.groups().all().stream().noneMatch(group -> droppedGroups.contains(group.id()))
                             && droppedGroups.stream()
-                                    .allMatch(group ->
-                                            shard.groups().standings(group).isEmpty()),
+                                    .allMatch(group -> new PositionReads(shard.groups(), shard.stored())
+                                            .standings(group)
+                                            .isEmpty()),
                     "a deleted group has rows");
             shard.table()
                     .ofTopic(SimulatedCluster.MAIN)

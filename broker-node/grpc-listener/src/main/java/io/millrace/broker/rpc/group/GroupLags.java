@@ -1,49 +1,46 @@
 package io.millrace.broker.rpc.group;
 
+import com.google.common.collect.Maps;
 import io.millrace.broker.group.GroupInspector;
 import io.millrace.broker.group.GroupPartition;
-import io.millrace.broker.metadata.routing.ItemResult;
-import io.millrace.broker.metadata.routing.PositionStanding;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Deadlines;
-import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.v1.GroupLag;
+import io.millrace.v1.GroupSummary;
 import io.millrace.v1.ListGroupsResponse;
-import java.time.Duration;
+import io.millrace.v1.TopicLag;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Adds the lag to a list of groups that this broker coordinates, as far as the time allows. Thread safe; blocks. */
+/** Adds the lag to a list of groups that this broker coordinates, within the call's deadline. Thread safe; blocks. */
 record GroupLags(GroupInspector inspector, Deadlines deadlines) {
-    private static final Duration WORK = Duration.ofSeconds(3);
-
     void addTo(ListGroupsResponse.Builder response) {
-        long endNanos = deadlines.ofPartialResultAtMost(WORK);
-        for (int i = 0; i < response.getGroupsCount() && deadlines.nanos().getAsLong() - endNanos < 0; i++) {
-            String name = response.getGroups(i).getName();
-            ItemResult<GroupLag> lag = ItemResult.attempt(() -> lag(name, endNanos));
-            if (lag.fault() == null) {
-                response.getGroupsBuilder(i).setLag(lag.get());
+        Map<String, GroupSummary.Builder> listed =
+                Maps.uniqueIndex(response.getGroupsBuilderList(), GroupSummary.Builder::getName);
+        long endNanos = deadlines.ofPartialResult();
+        inspector.describeEach(Callers.current(), () -> endNanos, group -> {
+            GroupSummary.Builder summary = listed.get(group.summary().name());
+            // A partial sum would look like less lag.
+            if (summary != null
+                    && group.partitions().stream()
+                            .allMatch(one -> one.standing().fault() == null)) {
+                summary.setLag(lag(group));
             }
-        }
+        });
     }
 
-    private GroupLag lag(String group, long deadlineNanos) {
-        Map<String, PositionStanding.Lag> byTopic = new TreeMap<>();
-        for (GroupPartition one :
-                inspector.describe(Callers.current(), group, deadlineNanos).partitions()) {
-            Fault fault = one.standing().fault();
-            if (fault != null && fault.code() != ErrorCode.POSITION_NOT_READY) {
-                throw fault.asException(); // a partial sum would look like less lag
-            }
-            byTopic.merge(one.topic(), one.standing().lag(), PositionStanding.Lag::and);
+    private static GroupLag lag(GroupInspector.Description group) {
+        Map<String, TopicLag.Builder> byTopic = new TreeMap<>();
+        for (GroupPartition one : group.partitions()) {
+            TopicLag.Builder sum = byTopic.computeIfAbsent(
+                    one.topic(), name -> TopicLag.newBuilder().setTopic(name));
+            sum.setRecords(sum.getRecords() + one.standing().lag().records())
+                    .setMillis(Math.max(sum.getMillis(), one.standing().lag().millis()))
+                    .setOutOfRange(sum.getOutOfRange()
+                            || (!group.summary().isShare() && one.standing().isOutOfRange()));
         }
         GroupLag.Builder wire = GroupLag.newBuilder();
-        byTopic.forEach((topic, lag) -> wire.addTopicsBuilder()
-                .setTopic(topic)
-                .setRecords(lag.records())
-                .setMillis(lag.millis()));
+        byTopic.values().forEach(wire::addTopics);
         return wire.build();
     }
 }

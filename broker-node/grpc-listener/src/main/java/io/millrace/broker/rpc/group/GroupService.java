@@ -35,6 +35,8 @@ import io.millrace.protocol.Faults;
 import io.millrace.replication.state.Subscription.Start;
 import io.millrace.v1.DeleteGroupRequest;
 import io.millrace.v1.DeleteGroupResponse;
+import io.millrace.v1.DeleteOffsetsRequest;
+import io.millrace.v1.DeleteOffsetsResponse;
 import io.millrace.v1.DeliveryReason;
 import io.millrace.v1.DescribeGroupRequest;
 import io.millrace.v1.DescribeGroupResponse;
@@ -350,6 +352,7 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
                         new GroupAdmin.Selection(request.getTopic(), request.getPartitionsList()),
                         start,
                         value,
+                        request.hasBackMillis(),
                         request.getDryRun(),
                         deadlines.ofCall())
                 .forEach(one -> response.addResults(result(one)));
@@ -399,6 +402,14 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
     @Override
     public void deleteGroup(DeleteGroupRequest request, StreamObserver<DeleteGroupResponse> responses) {
         answer(responses, request.getGroup(), GroupServiceGrpc.getDeleteGroupMethod(), request, this::delete);
+    }
+
+    @Override
+    public void deleteOffsets(DeleteOffsetsRequest request, StreamObserver<DeleteOffsetsResponse> responses) {
+        answer(responses, request.getGroup(), GroupServiceGrpc.getDeleteOffsetsMethod(), request, own -> {
+            groups.offsetDeletion().deleteTopic(Callers.current(), own.getGroup(), own.getTopic(), deadlines.ofCall());
+            return DeleteOffsetsResponse.getDefaultInstance();
+        });
     }
 
     private DeleteGroupResponse delete(DeleteGroupRequest request) {

@@ -198,10 +198,10 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
         if (answer instanceof Positions.Answer.Value<Positions.Standing> value) {
             Position position = value.value().position();
             PartitionStatus status = value.value().status();
-            return result.setPosition(position.offset())
+            return result.setPosition(value.value().offset())
                     .setOwnerEpoch(position.ownerEpoch())
                     .setOrigin(
-                            switch (position.origin()) {
+                            switch (position.isReset() ? Position.Origin.RESET : position.origin()) {
                                 case INITIAL -> PositionOrigin.INITIAL;
                                 case COMMITTED -> PositionOrigin.COMMITTED;
                                 case RESET -> PositionOrigin.RESET;
@@ -211,7 +211,8 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
                     .setMetadata(position.metadata())
                     .setCommittedAtMicros(value.value().committedAtMicros())
                     .setLogStart(status.logStart())
-                    .setLogEnd(Math.max(status.backlogEnd(), Math.min(position.offset(), status.logEnd())))
+                    .setLogEnd(
+                            Math.max(status.backlogEnd(), Math.min(value.value().offset(), status.logEnd())))
                     .build();
         }
         return result.setPosition(-1)

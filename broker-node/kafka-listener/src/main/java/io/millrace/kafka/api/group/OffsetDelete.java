@@ -1,11 +1,15 @@
 package io.millrace.kafka.api.group;
 
+import com.google.common.collect.Lists;
 import io.millrace.broker.access.Audit;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.group.OffsetDeletion;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.name.GroupName;
+import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
+import io.millrace.error.FaultException;
 import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.call.Call;
@@ -13,7 +17,6 @@ import io.millrace.kafka.api.message.ResponseItems;
 import io.millrace.kafka.fault.KafkaError;
 import io.millrace.kafka.group.KafkaGroupCoordinator;
 import io.millrace.protocol.Faults;
-import io.millrace.replication.state.PartitionId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -48,7 +51,9 @@ record OffsetDelete(KafkaCore core, KafkaGroupCoordinator groups) implements Api
         if (request.groupId().isEmpty()) {
             throw GroupName.invalid(call.caller().qualify("")).asException();
         }
-        if (view == null || view.snapshot().isShare()) {
+        OffsetDeletion deletion = core.core().groups().offsetDeletion();
+        QualifiedName group = call.caller().qualify(request.groupId());
+        if (view == null ? !deletion.isNative(group) : view.snapshot().isShare()) {
             throw Faults.failed(ErrorCode.UNKNOWN_GROUP, resource, "There is no such consumer group.");
         }
         Map<String, Set<Integer>> wanted = new LinkedHashMap<>();
@@ -56,20 +61,21 @@ record OffsetDelete(KafkaCore core, KafkaGroupCoordinator groups) implements Api
             Set<Integer> numbers = wanted.computeIfAbsent(topic.name(), name -> new LinkedHashSet<>());
             topic.partitions().forEach(one -> numbers.add(one.partitionIndex()));
         });
-        Set<String> subscribed = view.snapshot().subscribed(wanted.keySet());
+        Set<String> subscribed = view == null ? Set.of() : view.snapshot().subscribed(wanted.keySet());
         if (subscribed == null) {
             throw Faults.failed(
                     ErrorCode.GROUP_HAS_MEMBERS,
                     resource,
                     "The group has members that do not use the consumer protocol.");
         }
-        List<PartitionId> dropped = new ArrayList<>();
+        long deadline = core.deadline(0);
         OffsetDeleteResponseData response = new OffsetDeleteResponseData();
         wanted.forEach((name, numbers) -> {
             boolean mayRead = call.caller().mayOrReport(Operation.READ, Resource.topic(name));
             Topic topic = core.topic(call, name);
             OffsetDeleteResponseTopic answer =
                     ResponseItems.deletedOffsetsTopic().setName(name);
+            List<OffsetDeleteResponsePartition> accepted = new ArrayList<>();
             for (int number : numbers) {
                 OffsetDeleteResponsePartition result =
                         ResponseItems.deletedOffsetsPartition().setPartitionIndex(number);
@@ -83,12 +89,26 @@ record OffsetDelete(KafkaCore core, KafkaGroupCoordinator groups) implements Api
                 } else if (subscribed.contains(name)) {
                     result.setErrorCode(KafkaError.GROUP_SUBSCRIBED_TO_TOPIC);
                 } else {
-                    dropped.add(new PartitionId(topic.id(), number));
+                    accepted.add(result);
                 }
+            }
+            try {
+                if (topic != null && !accepted.isEmpty()) {
+                    deletion.delete(
+                            group,
+                            topic,
+                            Lists.transform(accepted, OffsetDeleteResponsePartition::partitionIndex),
+                            deadline);
+                }
+            } catch (FaultException e) {
+                if (e.fault().code() != ErrorCode.GROUP_HAS_MEMBERS) {
+                    throw e;
+                }
+                accepted.forEach(one -> one.setErrorCode(KafkaError.GROUP_SUBSCRIBED_TO_TOPIC));
             }
             response.topics().add(answer);
         });
-        core.core().groups().classic().drop(view.group(), dropped, core.deadline(0));
+
         return response;
     }
 

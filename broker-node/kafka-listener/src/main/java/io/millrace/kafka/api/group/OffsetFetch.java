@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Returns the committed positions of groups. An offset of -1 makes the client begin at its reset policy, so it is
- * returned only where no position was committed. If a shard cannot be read, the whole group has an error.
+ * returned only where nobody has chosen the position. If a shard cannot be read, the whole group has an error.
  *
  * <p>A request for all topics, as tools and links send it, also returns the initial positions of a Millrace group. Its
  * members continue at these as at committed ones.
@@ -199,7 +199,7 @@ record OffsetFetch(KafkaCore core, KafkaGroupCoordinator groups) implements Api.
                     .resetExpired(
                             GroupName.resource(call.caller().qualify(group)),
                             Topic.resource(topic.name(), position.partition().number()),
-                            position.position(),
+                            position.before(),
                             Offsets.offset(position));
         }
     }
@@ -247,8 +247,8 @@ record OffsetFetch(KafkaCore core, KafkaGroupCoordinator groups) implements Api.
         Map<String, List<OffsetFetchResponsePartitions>> topics = new TreeMap<>();
         known.forEach((id, position) -> {
             Topic topic = image.topic(id.topic());
-            boolean isReported = position.commit().isCommitted()
-                    || (isStable && position.commit().isPending());
+            boolean isReported =
+                    position.isChosen() || (isStable && position.commit().isPending());
             if (topic != null && (isReported || withInitial) && isVisible(call, topic.name())) {
                 OffsetFetchResponsePartitions answer = partition(id.number(), position, isStable);
                 topics.computeIfAbsent(topic.name(), name -> new ArrayList<>())
@@ -295,7 +295,7 @@ record OffsetFetch(KafkaCore core, KafkaGroupCoordinator groups) implements Api.
         if (isStable && position != null && position.commit().isPending()) {
             return answer.setCommittedOffset(-1).setErrorCode(KafkaError.UNSTABLE_OFFSET_COMMIT);
         }
-        return position == null || !position.commit().isCommitted()
+        return position == null || !position.isChosen()
                 ? answer.setCommittedOffset(-1)
                 : answer.setCommittedOffset(Offsets.offset(position))
                         .setCommittedLeaderEpoch(Offsets.leaderEpoch(position))

@@ -15,7 +15,7 @@ import io.millrace.replication.state.ShardCommand.StoredPosition;
  * retention. Such a commit is marked in its leader epoch, and reads back as the log start of that later time.
  */
 final class Offsets {
-    private static final int EARLIEST = -2;
+    private static final int EARLIEST = Position.EARLIEST_EPOCH;
     private static final int NO_EPOCH = -1;
 
     private Offsets() {}
@@ -36,19 +36,19 @@ final class Offsets {
 
     /** Whether the position is a reset whose record has been deleted since. */
     static boolean isRaised(PositionStanding position) {
-        return position.commit().startOfReset() > position.position();
+        return position.commit().startOfReset() > position.before();
     }
 
     static long offset(PositionStanding position) {
         if (isRaised(position)) {
             return position.commit().startOfReset();
         }
-        return position.position() == 0 && position.commit().leaderEpoch() == EARLIEST ? EARLIEST : position.position();
+        return position.before() == 0 && position.commit().leaderEpoch() == EARLIEST ? EARLIEST : position.position();
     }
 
     static int leaderEpoch(PositionStanding position) {
         int stored = position.commit().leaderEpoch();
-        if (isRaised(position)) {
+        if (isRaised(position) || position.position() != position.before()) {
             return NO_EPOCH;
         }
         return stored <= Position.RESET_EPOCH ? Position.RESET_EPOCH + NO_EPOCH - stored : Math.max(NO_EPOCH, stored);

@@ -24,6 +24,8 @@ public final class Formats {
         /** A Raft entry can contain its payload. */
         INLINE_PAYLOADS(5),
 
+        /** A group can end its subscription to a topic. */
+        ENDED_SUBSCRIPTIONS(5),
         /** A trim names the work queues that count its messages as expired. */
         COUNTED_TRIMS(5),
 

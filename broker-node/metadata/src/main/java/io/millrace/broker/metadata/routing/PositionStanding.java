@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * A group's position and lag on a partition, as the partition's leader reports them.
  *
  * @param fault why an order failed; the other values are then empty
- * @param before the position before a reset; else the same
+ * @param position where the group's next reader begins
+ * @param before the position before a reset; else the offset as it is stored
  * @param changedAtMicros when the position was last committed or set, as a date
  * @param quietMillis time since then, by the clock of the partition's shard; {@link #NOT_TOLD}: another broker leads
  * the shard, and sends only the date
@@ -45,14 +46,52 @@ public record PositionStanding(
         public static final Commit NONE = new Commit(-1, "", false, false, 0);
     }
 
-    /** The records that the group has not read yet; never negative. */
-    public record Lag(long records, long bytes, long millis) {
+    /**
+     * The records that the group has not read yet; never negative.
+     *
+     * @param blockedAt the first offset of the open transaction for which all these records wait; -1: they do not wait
+     */
+    public record Lag(long records, long bytes, long millis, long blockedAt) {
         public static final Lag NONE = new Lag(0, 0, 0);
+
+        public Lag(long records, long bytes, long millis) {
+            this(records, bytes, millis, -1);
+        }
 
         /** Returns the sum of both. */
         public Lag and(Lag other) {
             return new Lag(records + other.records, bytes + other.bytes, Math.max(millis, other.millis));
         }
+    }
+
+    /** Whether somebody has committed, set or claimed the offset. Kafka's consumers see no other one. */
+    public boolean isChosen() {
+        return commit.isCommitted() || owner != null;
+    }
+
+    /** Whether clients have used the position, so that the group must be kept for it. */
+    public boolean isUsed() {
+        return isChosen() || commit.isPending();
+    }
+
+    /** Whether a reader fails at the position until the group is reset. */
+    public boolean isOutOfRange() {
+        return position < logStart || position > logEnd;
+    }
+
+    /** Returns the result of a reset that leaves the position where it is. */
+    public PositionStanding unmoved() {
+        return at(before, changedAtMicros, quietMillis);
+    }
+
+    /** Returns the standing of a partition in which Kafka's consumers choose their start themselves. */
+    public PositionStanding withoutOffset() {
+        return at(Math.max(position, logStart), 0, 0);
+    }
+
+    private PositionStanding at(long offset, long changedAt, long quiet) {
+        return new PositionStanding(
+                partition, fault, offset, offset, ownerEpoch, owner, logStart, logEnd, lag, changedAt, quiet, commit);
     }
 
     public static PositionStanding failed(PartitionId partition, Fault fault) {

@@ -16,6 +16,7 @@ import io.millrace.internal.v1.FindGroupRequest;
 import io.millrace.internal.v1.FindGroupResponse;
 import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.protocol.Faults;
+import io.millrace.replication.read.PositionReads;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Group;
@@ -144,6 +145,10 @@ public final class ShardCommands {
             CallScope scope, Shard led, ShardCommand<R> command, String resource) {
         if (command instanceof ShardCommand.CreateGroup create) {
             groupLimit.take(led.id(), led, create.name(), partitions.image());
+        }
+        if (command instanceof ShardCommand.TrimPartition trim) {
+            var unused = led.executeTogether(
+                    new PositionReads(led.groups(), led.stored()).advancesBefore(trim), scope.deadlineNanos());
         }
         return scope.resumeByDeadline(led.execute(command, scope.deadlineNanos()), resource)
                 .thenApply(outcome -> {

@@ -53,6 +53,9 @@ import org.jspecify.annotations.Nullable;
  * {@link #drop} is sent to those shards too.
  */
 final class GroupCommands {
+    /** The start of a subscription that ends. Earlier releases refuse it, whereas they would ignore a new field. */
+    private static final int ENDED = 5;
+
     static final List<CommandType<?, ?>> TYPES = List.of(
             CommandType.of(
                             CreateGroup.class,
@@ -93,8 +96,7 @@ final class GroupCommands {
                     Subscribe.class,
                     wire -> wire.getSubscribeBuilder(),
                     GroupCommands::encodeSubscribe,
-                    in -> new Subscribe(
-                            uuid(in.getGroupId()), map(in.getSubscriptionsList(), GroupCommands::subscription)),
+                    GroupCommands::decodeSubscribe,
                     (c, context) -> subscribe(c, context.rows())),
             CommandType.of(
                     SetOwners.class,
@@ -178,6 +180,7 @@ final class GroupCommands {
         if (refusal != null) {
             return refusal;
         }
+        command.ended().forEach(topic -> SubscriptionRow.delete(rows, command.group(), topic));
         for (Subscription wanted : command.subscriptions()) {
             if (SubscriptionRow.get(rows, command.group(), wanted.topic()) == null) {
                 SubscriptionRow.put(rows, command.group(), wanted);
@@ -356,6 +359,8 @@ final class GroupCommands {
 
     private static void encodeSubscribe(Subscribe command, io.millrace.internal.v1.Subscribe.Builder out) {
         out.setGroupId(bytes(command.group()));
+        command.ended()
+                .forEach(topic -> out.addSubscriptionsBuilder().setTopic(topic).setStart(ENDED));
         for (Subscription one : command.subscriptions()) {
             out.addSubscriptionsBuilder()
                     .setTopic(one.topic())
@@ -364,6 +369,19 @@ final class GroupCommands {
                     .setStart(one.start().number())
                     .setValue(one.value());
         }
+    }
+
+    private static Subscribe decodeSubscribe(io.millrace.internal.v1.Subscribe.Builder in) {
+        List<Subscription> begun = new ArrayList<>();
+        List<String> ended = new ArrayList<>();
+        for (io.millrace.internal.v1.Subscription one : in.getSubscriptionsList()) {
+            if (one.getStart() == ENDED) {
+                ended.add(one.getTopic());
+            } else {
+                begun.add(subscription(one));
+            }
+        }
+        return new Subscribe(uuid(in.getGroupId()), begun, ended);
     }
 
     private static Subscription subscription(io.millrace.internal.v1.Subscription in) {

@@ -47,8 +47,12 @@ public final class SubscriptionRow {
         rows.put(Family.COORDINATOR, key(group, subscription.topic()), encode(subscription));
     }
 
+    public static void delete(Rows rows, UUID group, String topic) {
+        rows.delete(Family.COORDINATOR, key(group, topic));
+    }
+
     public static void deleteAll(Rows rows, UUID group) {
-        all(rows, group).forEach(one -> rows.delete(Family.COORDINATOR, key(group, one.topic())));
+        all(rows, group).forEach(one -> delete(rows, group, one.topic()));
     }
 
     public static byte[] encode(Subscription subscription) {

@@ -23,6 +23,10 @@ public final class AbortedRanges {
         ranges.addAll(all);
     }
 
+    public boolean isEmpty() {
+        return ranges.isEmpty();
+    }
+
     /** Returns the aborted transaction of a batch or marker; null: it has none. */
     public @Nullable Range of(BatchHeader batch) {
         Range next =

@@ -52,9 +52,11 @@ export const resetGroup = (group, topics) => ({
   async plan(values) {
     const { point, argument } = positionOf(values);
     const request = { group, topic: values.topic, partitions: values.partition ? [Number(values.partition)] : [], point };
+    const planned = await reset({ ...request, dryRun: true });
+    const skips = values.point === 'time' && planned.some((result) => distance(result) > 0);
     return {
-      effect: resetEffect(await reset({ ...request, dryRun: true })),
-      command: command('group reset', [group], { topic: values.topic, partitions: values.partition, to: argument }),
+      effect: resetEffect(planned),
+      command: command('group reset', [group], { topic: values.topic, partitions: values.partition, to: argument, yes: skips }),
       run: async () => `Reset ${plural((await reset(request)).length, 'partition')}.`,
     };
   },

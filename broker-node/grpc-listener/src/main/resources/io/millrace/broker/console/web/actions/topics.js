@@ -93,6 +93,29 @@ export const addPartitions = ({ name, partitionCount }) => ({
   },
 });
 
+/** The number of groups that the preview of a trim checks. */
+const MAX_CHECKED_GROUPS = 20;
+
+/**
+ * Returns a sentence about the groups that have not read up to the new log starts.
+ * @type {(topic: string, starts: {partition: number, logStart: string}[]) => Promise<string>}
+ */
+async function groupsBehind(topic, starts) {
+  const { groups } = await call('Group.ListGroups', { withLag: true });
+  const lagging = groups.filter(({ lag }) => lag?.topics.some((one) => one.topic === topic && Number(one.records) > 0));
+  const checkedGroups = lagging.slice(0, MAX_CHECKED_GROUPS);
+  const described = await Promise.all(checkedGroups.map(({ name }) => call('Group.DescribeGroup', { group: name })));
+  const startOf = new Map(starts.map(({ partition, logStart }) => [partition, Number(logStart)]));
+  const isPassed = (/** @type {Api.GroupPartition} */ row) =>
+    row.topic === topic && Number(row.lagRecords) > 0 && Number(row.position) < (startOf.get(row.partition) ?? 0);
+  const behind = checkedGroups.filter((_, index) => described[index].partitions.some(isPassed)).map(({ name }) => name);
+  const unchecked = lagging.length - checkedGroups.length;
+  return (
+    (behind.length ? ` These groups lose unread records: ${some(behind)}.` : '') +
+    (unchecked ? ` The topic has ${plural(unchecked, 'further group')} with lag.` : '')
+  );
+}
+
 /** @type {(topic: Api.TopicDescription) => Action} */
 export const trimTopic = ({ name, partitionCount }) => ({
   label: 'Trim',
@@ -114,7 +137,9 @@ export const trimTopic = ({ name, partitionCount }) => ({
     const partitions = answers.map(({ offset }, index) => ({ partition: numbers[index], logStart: offset }));
     const records = sum(answers, ({ offset, logStart, skippedBefore }) => Number(offset) - Number(logStart) - Number(skippedBefore));
     return {
-      effect: `Permanently deletes up to ${plural(records, 'record')} from ${plural(numbers.length, 'partition')}, even if a group or queue has not consumed them.`,
+      effect:
+        `Permanently deletes up to ${plural(records, 'record')} from ${plural(numbers.length, 'partition')}, even if a group or queue has not consumed them.` +
+        (await groupsBehind(name, partitions)),
       command: command('topic trim', [name], { before: argument, partitions: values.partition }),
       run: () => call('Admin.TrimTopic', { name, partitions }).then(() => `Trimmed ${name}.`),
     };

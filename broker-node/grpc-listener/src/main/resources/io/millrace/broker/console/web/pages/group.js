@@ -16,7 +16,20 @@ import { html, when } from '../view.js';
 import { groupState } from './groups.js';
 
 /** @type {Api.DeliveryReason[]} */
-const NEED_ATTENTION = ['UNAVAILABLE', 'NO_MEMBERS', 'NOT_SUBSCRIBED', 'OWNER_IDLE', 'PAUSED', 'OWNER_AWAY', 'NO_COMMIT'];
+const NEED_ATTENTION = [
+  'UNAVAILABLE',
+  'OUT_OF_RANGE',
+  'OPEN_TRANSACTION',
+  'NO_MEMBERS',
+  'NOT_SUBSCRIBED',
+  'OWNER_IDLE',
+  'PAUSED',
+  'OWNER_AWAY',
+  'NO_COMMIT',
+];
+
+/** @type {(row: Api.GroupPartition) => boolean} */
+const canSkip = ({ lagRecords, reason }) => Number(lagRecords) > 0 && reason?.reason !== 'OUT_OF_RANGE';
 
 /** A group with more partitions is loaded page by page, in the broker's order, until the user sorts it. */
 const MAX_SORTED = 1000;
@@ -78,7 +91,7 @@ function partitionTable(name, described) {
           (micros) => (micros === 0 ? 'none yet' : microTime(micros)),
         ),
       !isShare && { name: 'Member', value: (row) => owners.get(row.owner) },
-      !isShare && actions((row) => when(Number(row.lagRecords) > 0, () => button(skipRecord(name, row)))),
+      !isShare && actions((row) => when(canSkip(row), () => button(skipRecord(name, row)))),
     ],
   });
 }

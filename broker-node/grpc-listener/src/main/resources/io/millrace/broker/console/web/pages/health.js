@@ -5,7 +5,7 @@ import { readMetrics } from '../api/cluster.js';
 import { listGroups } from '../api/groups.js';
 import { isDeadLetter, listQueues } from '../api/queues.js';
 import { hasRight, session } from '../api/session.js';
-import { capitalized, duration, percent, plural, words } from '../format.js';
+import { capitalized, duration, percent, plural, some, words } from '../format.js';
 import { href } from '../router.js';
 import { NO_COUNTS, heldAdvice } from './queues.js';
 import { NEARLY_FULL, listQuotas } from './quotas.js';
@@ -70,6 +70,15 @@ export const clusterFindings = (cluster, metrics) => [
 /** @type {(group: import('../api/groups.js').Group, metrics: Metrics, mirrors: Set<string>) => Finding[]} */
 function groupFindings({ name, state, topics, lagRecords, lagMillis }, metrics, mirrors) {
   const target = href(['group', name]);
+  const lost = topics.filter((one) => one.outOfRange && !mirrors.has(one.topic)).map(({ topic }) => topic);
+  if (lost.length)
+    return report(
+      true,
+      target,
+      `Group ${name} has an offset outside the log of ${some(lost)}.`,
+      'Usually its unread records were deleted. Open the group to see which, and reset its offsets.',
+      'bad',
+    );
   const lag = plural(lagRecords, 'record');
   const earlier = metrics.values('group.lag.records', name).slice(-TREND_SAMPLES).find(Number.isFinite) ?? NaN;
   if (!(lagRecords > 0) || lagRecords < earlier) return [];

@@ -1,0 +1,157 @@
+package io.millrace.replication.read;
+
+import io.millrace.member.Progress;
+import io.millrace.replication.GroupStanding;
+import io.millrace.replication.PartitionStatus;
+import io.millrace.replication.apply.PartitionTable;
+import io.millrace.replication.extent.StoredExtents;
+import io.millrace.replication.state.Partition;
+import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.Position;
+import io.millrace.replication.state.ShardCommand;
+import io.millrace.replication.state.row.FencedRow;
+import io.millrace.replication.state.row.OffsetGaps;
+import io.millrace.replication.state.row.PartitionRow;
+import io.millrace.replication.state.row.PositionRow;
+import io.millrace.replication.state.row.ReassignmentRow;
+import io.millrace.storage.Rows;
+import io.millrace.storage.index.ExtentRow;
+import io.millrace.storage.index.ExtentRows;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Relates the positions of groups in a shard to the records of their partitions, as of the last applied entry. Thread safe.
+ * Faults: SHARD_UNAVAILABLE.
+ */
+public final class PositionReads {
+    private final GroupReads groups;
+    private final RecordPresence presence;
+
+    public PositionReads(GroupReads groups, StoredExtents extents) {
+        this.groups = groups;
+        this.presence = new RecordPresence(extents.source());
+    }
+
+    /** Returns the positions of a group on all partitions of this shard, as of one entry. */
+    public List<GroupStanding> standings(UUID group) {
+        return groups.list(rows -> {
+            List<Integer> handles = PositionRow.partitionsOf(rows, group);
+            List<@Nullable Partition> stored = PartitionRow.getAll(rows, handles);
+            if (mayMissPositions(rows, stored.contains(null))) {
+                throw GroupReads.fenced();
+            }
+            List<@Nullable Position> positions = PositionRow.getAll(rows, handles, group);
+            List<GroupStanding> standings = new ArrayList<>(handles.size());
+            for (int i = 0; i < handles.size(); i++) {
+                Partition partition = stored.get(i);
+                Position position = positions.get(i);
+                if (partition != null && position != null) {
+                    standings.add(standing(rows, partition, position));
+                }
+            }
+            return standings;
+        });
+    }
+
+    /** Returns the standing that a position would have. Faults: UNKNOWN_PARTITION. */
+    public GroupStanding standing(PartitionId partition, Position position) {
+        return read(partition, (rows, stored) -> standing(rows, stored, position));
+    }
+
+    /**
+     * Returns where the next reader of a position begins. That is the stored offset, unless the log start has passed it
+     * without a loss: the position follows the log start, or no record was in between. Faults: UNKNOWN_PARTITION.
+     */
+    public long offset(PartitionStatus partition, Position position) {
+        return position.offset() >= partition.logStart() && !position.followsLogStart()
+                ? position.offset()
+                : read(partition.id(), (rows, stored) -> offset(rows, stored, position));
+    }
+
+    private long offset(Rows rows, Partition stored, Position position) {
+        if (position.followsLogStart()) {
+            return Math.max(
+                    position.offset(), groups.starts().offered(stored, rows).logStart());
+        }
+        long start = groups.starts().readable(stored, rows).logStart();
+        return canAdvance(rows, stored, position, start) ? start : position.offset();
+    }
+
+    /** A list of finished offsets in the metadata is valid only at its own position. */
+    private boolean canAdvance(Rows rows, Partition stored, Position position, long offset) {
+        return position.offset() < offset
+                && !presence.hasRecords(rows, stored, position.offset(), offset)
+                && Progress.parse(position.offset(), position.metadata()).end() == position.offset();
+    }
+
+    /**
+     * Returns the commits for the groups from which a trim takes no record, although it passes their positions. Without
+     * them, a group that has read everything would be out of range once a marker behind its last record is deleted.
+     */
+    public List<ShardCommand<?>> advancesBefore(ShardCommand.TrimPartition trim) {
+        return groups.list(rows -> {
+            Partition stored = PartitionRow.find(rows, trim.partition());
+            List<ShardCommand<?>> commits = new ArrayList<>();
+            if (stored == null || stored.write().isMirror() || trim.logStart() > stored.logEnd()) {
+                return commits;
+            }
+            PositionRow.forEach(rows, stored.handle(), (group, known) -> {
+                if (known.isChosen() && !known.followsLogStart() && canAdvance(rows, stored, known, trim.logStart())) {
+                    commits.add(new ShardCommand.CommitPosition(
+                            stored.handle(), group, known.ownerEpoch(), trim.logStart(), -1, known.metadata()));
+                }
+            });
+            return commits;
+        });
+    }
+
+    private <T> T read(PartitionId partition, BiFunction<Rows, Partition, T> read) {
+        return Objects.requireNonNull(groups.partitions().<T>read(partition, (rows, handle) -> {
+            Partition stored = PartitionRow.get(rows, handle);
+            if (stored == null) {
+                throw PartitionTable.absent(rows, partition).asException();
+            }
+            return read.apply(rows, stored);
+        }));
+    }
+
+    /** The target of a cutover may serve already, and have positions of which the source knows nothing. */
+    private static boolean mayMissPositions(Rows rows, boolean hasFencedPosition) {
+        ReassignmentRow state = ReassignmentRow.get(rows);
+        return state.isInCutover()
+                && (state.isTarget()
+                        ? hasFencedPosition
+                        : !FencedRow.first(rows, 1).isEmpty());
+    }
+
+    private GroupStanding standing(Rows rows, Partition stored, Position position) {
+        PartitionStatus status = PartitionTable.status(groups.starts().readable(stored, rows));
+        long offset = offset(rows, stored, position);
+        long next = Math.max(offset, status.logStart());
+        if (!presence.hasRecords(rows, stored, next, stored.logEnd())) {
+            return new GroupStanding(status, position, offset, 0, false, -1);
+        }
+        long lag = Math.min(OffsetGaps.of(rows, stored).count(next, stored.recordsEnd()), status.records());
+        boolean isBlocked =
+                stored.hasOpenRecords() && !presence.hasRecords(rows, stored, next, status.lastStableOffset());
+        ExtentRow extent = ExtentRows.locate(rows, stored.handle(), next);
+        return new GroupStanding(status, position, offset, lag, isBlocked, extent == null ? -1 : stored(extent, next));
+    }
+
+    /**
+     * Returns when a record was stored here. Imported records are older, but have waited for the group only since
+     * then.
+     */
+    private long stored(ExtentRow extent, long offset) {
+        return extent.appendedMillis() == ExtentRow.UNKNOWN
+                ? extent.maxTimestamp()
+                : TimeUnit.MICROSECONDS.toMillis(
+                        groups.dates().applyAsLong(TimeUnit.MILLISECONDS.toMicros(extent.appendedMillisAt(offset))));
+    }
+}
