@@ -96,23 +96,25 @@ final class RouteRightsTest {
     }
 
     @Test
-    void onlyAWriterOfATopicMayPutTheTargetOfARouteOnIt() throws Exception {
+    void onlyTheQueueOfAWriterOfATopicIsTheTargetOfRoutes() throws Exception {
         try (Tenant tenant = new Tenant()) {
             tenant.allow(Kind.TOPIC, "ledger", Operation.READ);
             tenant.admin.admin().createTopic(NewTopic.of("ledger", 1));
             tenant.asRoot(channel ->
                     channel.queueDeclare("jobs", true, false, false, Map.of(TTL, 1, EXCHANGE, "", KEY, "dead")));
-            tenant.admin.policies().set(Model.policy("later", "^later", Map.of(EXCHANGE, "", KEY, "reserved")));
 
-            for (String target : List.of("dead", "reserved")) {
-                assertThatThrownBy(() -> tenant.user.queues().create(target, "ledger", true, QueueSettings.DEFAULT))
-                        .hasMessageContaining("dead letters are routed to that name");
-            }
-            tenant.user.queues().create("unrelated", "ledger", true, QueueSettings.DEFAULT);
-
-            tenant.allow(Kind.TOPIC, "ledger", Operation.WRITE);
             tenant.user.queues().create("dead", "ledger", true, QueueSettings.DEFAULT);
             tenant.asUser(channel -> publish(channel, "", "jobs", "allowed", List.of()));
+            await().atMost(PATIENCE).until(() -> tenant.admin.queues().dead("jobs", 9).size() == 1);
+            assertThatThrownBy(() -> tenant.asRoot(channel -> channel.queueBind("dead", "amq.fanout", "")))
+                    .rootCause()
+                    .hasMessageContaining("the creator of that queue may not write to its topic 'ledger'");
+            assertThat(tenant.values("ledger")).isEmpty();
+
+            tenant.allow(Kind.TOPIC, "ledger", Operation.WRITE);
+            tenant.admin.queues().delete("dead", true);
+            tenant.user.queues().create("dead", "ledger", true, QueueSettings.DEFAULT);
+            tenant.asRoot(channel -> channel.queueBind("dead", "amq.fanout", ""));
             await().atMost(PATIENCE).until(() -> tenant.values("ledger").contains("allowed"));
         }
     }

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the dead letters that pass the default exchange out of topics to which the author of their route may not write.
- * A binding needs no such check, because it is deleted with its queue. Thread safe.
+ * A binding is checked only when it is added, because it is deleted with its queue. Thread safe.
  */
 final class DeadLetterRights {
     private static final Logger LOG = LoggerFactory.getLogger(DeadLetterRights.class);
@@ -66,16 +66,10 @@ final class DeadLetterRights {
                         source.entry().sourceName(),
                         source.topic().queueConfig().declarer(),
                         isOfPolicy ? Origin.POLICY : Origin.ARGUMENTS,
-                        hasKey(source),
                         policy.isFromPolicy(PolicyKey.DEAD_LETTER_ROUTING_KEY),
                         target.queue().name(),
                         topic))
                 .allMatch(route -> current().isAllowed().asMap().computeIfAbsent(route, this::decide));
-    }
-
-    private static boolean hasKey(AmqpQueue source) {
-        DeadLetterRoute route = DeadLetterRoute.of(source.topic(), source.entry());
-        return route != null && route.key() != null;
     }
 
     @SuppressWarnings("ReferenceEquality") // Equals would compare all rules, for each message.
@@ -94,9 +88,9 @@ final class DeadLetterRights {
         if (refused.isPresent() && logged.asMap().putIfAbsent(route, true) == null) {
             LOG.warn(
                     "Cannot move dead letters from queue {} to queue {}, because {} may not write to its topic {}. The"
-                            + " author of the route needs that permission; if the author is unknown, so does every"
-                            + " user who is allowed to create the route. The letters stay in their queue. Grant the"
-                            + " permission, or use a named dead-letter exchange.",
+                            + " author of the route and the creator of its target need that permission; if one is unknown,"
+                            + " so does every user who could be it. The letters stay in their queue. Grant the permission,"
+                            + " or create the route or its target again as a user who has it.",
                     route.namespace().qualify(route.source()),
                     route.target(),
                     refused.get(),

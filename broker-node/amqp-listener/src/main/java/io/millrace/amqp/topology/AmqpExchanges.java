@@ -1,5 +1,8 @@
 package io.millrace.amqp.topology;
 
+import io.millrace.broker.login.QueueStorage;
+import io.millrace.broker.access.RouteAuthors.Route;
+import io.millrace.broker.access.Access.QueueSource;
 import com.google.protobuf.ByteString;
 import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.amqp.queue.Inequivalence;
@@ -336,12 +339,30 @@ public final class AmqpExchanges {
         }
         return change(method.destination(), () -> {
             if (method.isAdded()) {
+                checkTarget(method);
                 shares().checkBinding(source == null ? 0 : RoutingMemory.of(source, binding));
                 core.metadata().namespaces().bind(namespace, method.source(), binding);
             } else {
                 core.metadata().namespaces().unbind(namespace, method.source(), binding);
             }
         });
+    }
+
+    /** Refuses a binding to a work queue whose creator may not write to its topic. */
+    private void checkTarget(ClientMethod.Bind method) {
+        if (!method.isQueue() || !core.logins().isRequired()) {
+            return;
+        }
+        String queue = method.destination();
+        for (QueueSource topic : new QueueStorage(core.metadata()::image).sources(namespace.qualify(queue))) {
+            core.logins().refusedAuthor(Route.binding(namespace, queue, topic)).ifPresent(user -> {
+                throw new AmqpException(
+                        ReplyCode.ACCESS_REFUSED,
+                        "cannot bind " + Vhosts.queue(namespace.qualify(queue)) + ", because " + user
+                                + " may not write to its topic '" + topic.topic()
+                                + "'; create the queue again as a user who may");
+            });
+        }
     }
 
     private static void checkNotDefault(String name) {

@@ -107,7 +107,7 @@ public final class Logins {
         return access.image().get();
     }
 
-    /** Returns a possible author of a dead-letter route who may not write to its target, if there is one. */
+    /** Returns a possible author of a route who may not write to its target, if there is one. */
     public Optional<String> refusedAuthor(RouteAuthors.Route route) {
         return new RouteAuthors(access, identities != null, route).refused();
     }

@@ -58,7 +58,7 @@ public record QueueStorage(Supplier<ClusterImage> image) {
         // Several names can reduce to the one in the topic's name. Then each queue needs the rights of the others.
         return queue == null || (isStorage(topic) && owners(topic).equals(List.of(queue.sourceName())))
                 ? List.of()
-                : List.of(new QueueSource(topic.name(), queue.group()));
+                : List.of(new QueueSource(topic.name(), queue.group(), queue.creator()));
     }
 
     /** Other queues may have been added to the topic, and its own queue may have been deleted without it. */

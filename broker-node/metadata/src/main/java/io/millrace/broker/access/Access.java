@@ -36,7 +36,7 @@ public record Access(
      *
      * @param group the share group that owns the queue; empty: none
      */
-    public record QueueSource(String topic, String group) {}
+    public record QueueSource(String topic, String group, QueueCreator creator) {}
 
     /** Creates the decisions for a cluster without topics. */
     public Access(Supplier<AccessImage> image, Audit audit) {

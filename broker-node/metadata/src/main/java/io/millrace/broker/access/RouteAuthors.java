@@ -17,8 +17,8 @@ import java.util.stream.Stream;
 /**
  * Decides whether the author of a dead-letter route may write to the topic that the route leads to. The default exchange
  * finds a queue by its name, so the topic may differ from the one that was checked at the declaration. If the author is
- * not known, the route needs the rights of every user who could have created it. A route without a routing key leads to
- * any queue, so the creator of the target counts as an author too. Pure.
+ * not known, the route needs the rights of every user who could have created it. The creator of the target has chosen
+ * the topic, and so counts as an author of every route to it, including bindings. Pure.
  */
 public final class RouteAuthors {
     private static final char SEPARATOR = '\n';
@@ -38,7 +38,6 @@ public final class RouteAuthors {
      * A route from one queue through the default exchange to another.
      *
      * @param declarer the result of {@link #declarer} for the source queue; empty if unknown
-     * @param hasKey the route has a routing key. Otherwise each letter names its target
      * @param hasPolicyKey a policy sets the routing key
      * @param topic the topic that the target queue exposes
      */
@@ -47,10 +46,14 @@ public final class RouteAuthors {
             String source,
             String declarer,
             Origin origin,
-            boolean hasKey,
             boolean hasPolicyKey,
             String target,
-            QueueSource topic) {}
+            QueueSource topic) {
+        /** Returns a binding, whose own author is checked as the caller. */
+        public static Route binding(Namespace namespace, String target, QueueSource topic) {
+            return new Route(namespace, "", Access.LOCAL_ADMINISTRATOR, Origin.ARGUMENTS, false, target, topic);
+        }
+    }
 
     /** @param hasProvider users of an identity provider can log in. They are not stored, and may have any roles */
     public RouteAuthors(Access access, boolean hasProvider, Route route) {
@@ -73,10 +76,15 @@ public final class RouteAuthors {
 
     /** Returns the user and the roles of a possible author who may not write to the topic, if there is one. */
     public Optional<String> refused() {
+        if (route.topic().creator() == QueueCreator.READER) {
+            return Optional.of("the creator of that queue");
+        }
         Stream<Principal> ofArguments = route.origin() == Origin.ARGUMENTS ? declarers() : Stream.of();
         Stream<Principal> ofPolicy =
                 route.origin() == Origin.POLICY || route.hasPolicyKey() ? all(this::maySetPolicy) : Stream.of();
-        Stream<Principal> ofTarget = route.hasKey() ? Stream.of() : creators();
+        boolean isCreatorUnknown =
+                route.topic().creator() == QueueCreator.UNKNOWN && route.topic().group().isEmpty();
+        Stream<Principal> ofTarget = isCreatorUnknown ? creators() : Stream.of();
         return Streams.concat(ofArguments, ofPolicy, ofTarget)
                 .filter(author -> !rights(author).mayWriteThrough(Resource.queue(route.target()), route.topic()))
                 .findFirst()

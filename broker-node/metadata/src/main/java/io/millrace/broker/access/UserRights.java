@@ -53,17 +53,18 @@ record UserRights(Access access, Rules rules, Principal client, Namespace namesp
             } else if (operation == Operation.READ && !queue.equals(Resource.EVERY_QUEUE)) {
                 result = both(result, decide(operation, topic), false);
             } else if (operation == Operation.WRITE) {
-                result = both(result, decide(operation, topic), mayCreate(queue, topic));
+                result = both(result, decide(operation, topic), isClosed(queue, source));
             }
         }
         return result;
     }
 
-    /** A reader of a topic must not become its writer by creating a queue on it. */
-    private boolean mayCreate(Resource queue, Resource topic) {
+    /** A reader of a topic must not make itself or others its writers by creating a queue on it. */
+    private boolean isClosed(Resource queue, QueueSource source) {
         return !queue.equals(Resource.EVERY_QUEUE)
-                && byName(Operation.CREATE, queue).isAllowed()
-                && decide(Operation.READ, topic).isAllowed();
+                && (source.creator() == QueueCreator.READER
+                        || (byName(Operation.CREATE, queue).isAllowed()
+                                && decide(Operation.READ, Resource.topic(source.topic())).isAllowed()));
     }
 
     /** @param needsRule whether the other name needs a rule that allows it. A rule that denies it always applies */

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The rights on the queue of a share group, and on a native queue. Both read the topic {@code pay}. */
+/** The rights on the queue of a share group, and on native queues. All read the topic {@code pay}. */
 final class QueueSourceRightsTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
@@ -31,6 +31,8 @@ final class QueueSourceRightsTest {
             jobs    | allow all queue *, deny all topic pay                       | [ALTER, DELETE, DESCRIBE]
             jobs    | allow all queue *, allow read topic pay                     | [READ, ALTER, DELETE, DESCRIBE]
             jobs    | allow write queue *, allow read topic pay                   | [WRITE, DESCRIBE]
+            closed  | allow write queue *                                         | [DESCRIBE]
+            closed  | allow write queue *, allow write topic pay                  | [WRITE, DESCRIBE]
             """)
     void theRulesOfEachNameApply(String queue, String rules, String allowed) {
         User bob = new User("bob", User.Method.PASSWORD, Set.of(), false, List.of());
@@ -39,7 +41,7 @@ final class QueueSourceRightsTest {
                 .map(QueueSourceRightsTest::rule)
                 .toList();
         AccessImage image = new AccessImage(Map.of("bob", bob), Map.of(), Map.of(), new TreeSet<>(parsed));
-        var source = new Access.QueueSource("pay", queue.equals("jobs") ? "" : "g");
+        var source = new Access.QueueSource("pay", queue.startsWith("share.") ? "g" : "", queue.equals("closed") ? QueueCreator.READER : QueueCreator.UNKNOWN);
         Access access = new Access(() -> image, topic -> List.of(), any -> List.of(source), Audit.NONE);
         Caller caller = new Caller("bob", "", new Login(new Credential.Checked()), Namespace.DEFAULT, access);
         assertThat(Stream.of(Operation.READ, Operation.WRITE, Operation.ALTER, Operation.DELETE, Operation.DESCRIBE)

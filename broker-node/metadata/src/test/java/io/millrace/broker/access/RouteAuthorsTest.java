@@ -36,10 +36,11 @@ final class RouteAuthorsTest {
             keyed    | +user:ann all queue *, -user:ann write topic pay                             | ''
             keyed    | +user:ann all queue *, +user:ann all topic *, -user:ann write topic pay      | user:ann
             root     | +user:ann all queue app*, +user:ann read topic pay                           | ''
-            keyless  | +user:ann all queue app-d*, +user:ann read topic pay                         | user:ann
-            keyless  | +user:ann all queue app-d*, +user:ann all topic pay                          | ''
-            keyless  | +user:ann all queue app-j*, +user:ann read topic pay                         | ''
-            keyless  | +user:ann all queue app*, -user:ann all topic pay                            | ''
+            older    | +user:ann all queue app-d*, +user:ann read topic pay                         | user:ann
+            older    | +user:ann all queue app-d*, +user:ann all topic pay                          | ''
+            older    | +user:ann all queue app-j*, +user:ann read topic pay                         | ''
+            older    | +user:ann all queue app*, -user:ann all topic pay                            | ''
+            reader   | +user:ann all queue app*, +user:ann all topic pay                            | the creator of that queue
             """)
     void aRouteNeedsTheRightsOfEveryPossibleAuthor(String author, String rules, String refused) {
         AccessImage image = new AccessImage(
@@ -60,14 +61,17 @@ final class RouteAuthorsTest {
                 "app-jobs",
                 switch (author) {
                     case "ann", "deleted" -> RouteAuthors.declarer(declarer);
-                    case "root", "keyless" -> RouteAuthors.declarer(Caller.BROKER);
+                    case "root", "older", "reader" -> RouteAuthors.declarer(Caller.BROKER);
                     default -> "";
                 },
                 Set.of("policy", "keyed").contains(author) ? Origin.POLICY : Origin.ARGUMENTS,
-                !author.equals("keyless"),
                 author.equals("keyed"),
                 "app-dead",
-                new Access.QueueSource("pay", ""));
+                new Access.QueueSource("pay", "", switch (author) {
+                    case "older" -> QueueCreator.UNKNOWN;
+                    case "reader" -> QueueCreator.READER;
+                    default -> QueueCreator.WRITER;
+                }));
         assertThat(new RouteAuthors(access, author.equals("provider"), route)
                         .refused()
                         .orElse(""))

@@ -1,5 +1,7 @@
 package io.millrace.mirror.site;
 
+import io.millrace.broker.metadata.image.Formats.Capability;
+import io.millrace.broker.access.QueueCreator;
 import com.google.common.hash.HashCode;
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
@@ -182,7 +184,8 @@ public final class QueueCopy {
         if (fault != null) {
             throw fault.asException();
         }
-        return queue.withState(QueueEntry.State.LIVE);
+        boolean storesCreator = admin.metadata().image().has(Capability.TIME_ORDER/*QUEUE_CREATORS*/);
+        return queue.withState(QueueEntry.State.LIVE).withCreator(storesCreator ? queue.creator() : QueueCreator.UNKNOWN);
     }
 
     private void importProgress(Topic topic, QueueEntry queue, PartitionDetails from, QueueProgress progress) {

@@ -156,7 +156,8 @@ record RestoreMapping(ClusterImage source, RestoreRow restore, RestoredRetention
                                 queue.group(),
                                 queue.mirrored(),
                                 queue.share(),
-                                queue.formerName()));
+                                queue.formerName(),
+                                queue.creator()));
             }
         }
         return queues;

@@ -1,5 +1,7 @@
 package io.millrace.broker.queue.admin;
 
+import io.millrace.broker.metadata.image.Formats.Capability;
+import io.millrace.broker.access.QueueCreator;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
@@ -104,20 +106,15 @@ public record QueueAdmin(
         Change change = caller.change(Operation.CREATE, Resource.queue(name));
         caller.requireTopic(Operation.READ, topicName);
         requireTarget(caller, settings);
-        requireWriteIfRouted(caller, name, Resource.topic(topicName));
         return change.with("topic " + topicName + ", " + settings);
     }
 
-    /** The creator of a queue chooses the topic that receives the dead letters of the existing routes to its name. */
-    private void requireWriteIfRouted(Caller caller, String name, Resource topic) {
-        if (!caller.may(Operation.WRITE, topic) && DeadLetterRoute.isTarget(partitions.image(), caller.qualify(name))) {
-            caller.reportRefusal(Operation.WRITE, topic);
-            throw Faults.failed(
-                    ErrorCode.NOT_AUTHORIZED,
-                    topic.path(),
-                    "Cannot create queue " + name + ": dead letters are routed to that name, so it requires the WRITE"
-                            + " permission on " + topic + ". Choose another name, or request that permission.");
+    /** Returns what a new queue stores about its creator. */
+    QueueCreator creator(Caller caller, String topicName) {
+        if (!metadata.image().has(Capability.TIME_ORDER/*QUEUE_CREATORS*/)) {
+            return QueueCreator.UNKNOWN;
         }
+        return caller.may(Operation.WRITE, Resource.topic(topicName)) ? QueueCreator.WRITER : QueueCreator.READER;
     }
 
     /** Creates a queue whose {@link #creation} is allowed. */
@@ -125,7 +122,7 @@ public record QueueAdmin(
         checkNew(caller, name, topicName, settings);
         Topic topic = partitions.topic(caller, topicName);
         checkShare(topic);
-        QueueEntry queue = new QueueEntry(newId(), name, QueueEntry.State.CREATING, fromStart, settings);
+        QueueEntry queue = new QueueEntry(newId(), name, QueueEntry.State.CREATING, fromStart, settings).withCreator(creator(caller, topicName));
         add(topic, queue, deadlineNanos);
         return get(Caller.BROKER.in(caller.namespace()), name);
     }

@@ -25,19 +25,6 @@ public record DeadLetterRoute(String exchange, @Nullable String key, boolean kee
                 : new DeadLetterRoute(former, topic.queueConfig().formerKey(), true, true);
     }
 
-    /** Whether a queue or a policy sends dead letters through the default exchange, with this name as routing key. */
-    public static boolean isTarget(ClusterImage image, QualifiedName name) {
-        return image.policies(name.namespace()).all().stream()
-                        .anyMatch(policy -> "".equals(policy.get(PolicyKey.DEAD_LETTER_EXCHANGE))
-                                && name.name().equals(policy.get(PolicyKey.DEAD_LETTER_ROUTING_KEY)))
-                || image.topics().withQueues().stream()
-                        .filter(topic -> topic.namespace().equals(name.namespace()))
-                        .flatMap(topic -> topic.queues().values().stream().map(queue -> of(topic, queue)))
-                        .anyMatch(route -> route != null
-                                && route.exchange.isEmpty()
-                                && name.name().equals(route.key));
-    }
-
     public static boolean hasFormer(Topic topic) {
         return topic.queueConfig().formerExchange() != null;
     }

@@ -1,5 +1,6 @@
 package io.millrace.broker.metadata.image;
 
+import io.millrace.broker.access.QueueCreator;
 import com.google.common.collect.Interner;
 import com.google.common.collect.Interners;
 import java.util.UUID;
@@ -23,7 +24,8 @@ public record QueueEntry(
         String group,
         boolean mirrored,
         ShareRules share,
-        String formerName) {
+        String formerName,
+        QueueCreator creator) {
     /** Thousands of queues have the same settings, in memory once. */
     private static final Interner<Settings> SETTINGS = Interners.newWeakInterner();
 
@@ -34,7 +36,7 @@ public record QueueEntry(
 
     /** Creates a queue that no link copies. */
     public QueueEntry(UUID id, String name, State state, boolean atStart, Settings settings, String group) {
-        this(id, name, state, atStart, settings, group, false, ShareRules.DEFAULT, "");
+        this(id, name, state, atStart, settings, group, false, ShareRules.DEFAULT, "", QueueCreator.UNKNOWN);
     }
 
     /** Creates a queue that belongs to no share group. */
@@ -155,19 +157,23 @@ public record QueueEntry(
     }
 
     public QueueEntry withName(String next) {
-        return new QueueEntry(id, next, state, atStart, settings, group, mirrored, share, formerName);
+        return new QueueEntry(id, next, state, atStart, settings, group, mirrored, share, formerName, creator);
     }
 
     public QueueEntry withState(State next) {
-        return new QueueEntry(id, name, next, atStart, settings, group, mirrored, share, formerName);
+        return new QueueEntry(id, name, next, atStart, settings, group, mirrored, share, formerName, creator);
     }
 
     public QueueEntry withSettings(Settings next) {
-        return new QueueEntry(id, name, state, atStart, next, group, mirrored, share, formerName);
+        return new QueueEntry(id, name, state, atStart, next, group, mirrored, share, formerName, creator);
     }
 
     public QueueEntry withShare(ShareRules next) {
-        return new QueueEntry(id, name, state, atStart, settings, group, mirrored, next, formerName);
+        return new QueueEntry(id, name, state, atStart, settings, group, mirrored, next, formerName, creator);
+    }
+
+    public QueueEntry withCreator(QueueCreator next) {
+        return new QueueEntry(id, name, state, atStart, settings, group, mirrored, share, formerName, next);
     }
 
     public boolean isOfShareGroup() {
@@ -175,17 +181,17 @@ public record QueueEntry(
     }
 
     public QueueEntry withMirrored(boolean next) {
-        return new QueueEntry(id, name, state, atStart, settings, group, next, share, formerName);
+        return new QueueEntry(id, name, state, atStart, settings, group, next, share, formerName, creator);
     }
 
     /** Returns the queue as a link's copy, which starts at the oldest record and is inactive until its promotion. */
     public QueueEntry asCopy() {
-        return new QueueEntry(id, name, state, true, settings, group, true, share, formerName);
+        return new QueueEntry(id, name, state, true, settings, group, true, share, formerName, creator);
     }
 
     /** Returns the queue after its deletion, which frees its name and its place in a share group. */
     QueueEntry draining(String nextName) {
-        return new QueueEntry(id, nextName, State.DRAINING, atStart, settings, "", false, share, name);
+        return new QueueEntry(id, nextName, State.DRAINING, atStart, settings, "", false, share, name, creator);
     }
 
     public boolean isDraining() {

@@ -1,5 +1,6 @@
 package io.millrace.broker.metadata.replica;
 
+import io.millrace.broker.access.QueueCreator;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueLimits;
@@ -14,7 +15,11 @@ public final class QueueCodec {
 
     public static QueueRow row(QueueEntry queue) {
         QueueEntry.Settings settings = queue.settings();
-        return QueueRow.newBuilder()
+        QueueRow.Builder row = QueueRow.newBuilder();
+        if (queue.creator() != QueueCreator.UNKNOWN) {
+            row.setCreatorWrites(queue.creator() == QueueCreator.WRITER);
+        }
+        return row
                 .setId(IdBytes.of(queue.id()))
                 .setName(queue.name())
                 .setState(
@@ -86,6 +91,7 @@ public final class QueueCodec {
                 row.getMirrored(),
                 new ShareRules(
                         row.getMaxLeases(), row.getReadsUncommitted(), row.getStartMillis(), row.getRefusesRenewals()),
-                row.getFormerName());
+                row.getFormerName(),
+                !row.hasCreatorWrites() ? QueueCreator.UNKNOWN : row.getCreatorWrites() ? QueueCreator.WRITER : QueueCreator.READER);
     }
 }
