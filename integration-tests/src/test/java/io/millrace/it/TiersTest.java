@@ -27,8 +27,8 @@ final class TiersTest {
             """,
             "checks a fixture or a unit, without a broker",
             """
-            EffectsTest FateLedgerTest HistoryCheckerTest IdentityTokensTest JobLedgerTest LoggedErrorsTest
-            ScheduleTest
+            DeletingCommandsTest EffectsTest FateLedgerTest HistoryCheckerTest IdentityTokensTest JobLedgerTest
+            LoggedErrorsTest ScheduleTest
             """);
 
     /** The classes outside the nightly that start a cluster instead of borrowing the shared one, by reason. */

@@ -9,7 +9,7 @@ import io.millrace.client.Balancing;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.TopicDescription;
 import java.io.IOException;
-import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -133,7 +133,7 @@ final class TopicAlterCommand extends ClientCommand {
             return true;
         }
         Optional<String> setting =
-                new RetentionChange(client.admin().describeTopic(name), set, reset, Instant.now()).deletingSetting();
+                new RetentionChange(client.admin().describeTopic(name), set, reset, InstantSource.system().instant()).deletingSetting();
         if (setting.isEmpty()) {
             return true;
         }
