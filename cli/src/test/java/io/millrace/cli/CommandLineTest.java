@@ -58,7 +58,7 @@ class CommandLineTest {
     @CsvSource({"Zo\u00eb, false", "Zo\ufffd, true"})
     void warnsOfAnArgumentThatJavaCouldNotDecode(String key, boolean warns) {
         assertThat(run("topic", "erase", "customers", "--key", key)).isEqualTo(ExitCode.USAGE.number());
-        assertThat(fake.err()).contains("use --yes");
+        assertThat(fake.err()).contains(warns ? "nothing was erased" : "use --yes");
         assertThat(fake.err().contains("an argument is not UTF-8 text")).isEqualTo(warns);
     }
 

@@ -54,6 +54,7 @@ import io.millrace.v1.RecordPlace;
 import io.millrace.v1.SetReplicationRequest;
 import io.millrace.v1.SetTopicReadOnlyRequest;
 import io.millrace.v1.TrimTopicRequest;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -261,7 +262,7 @@ public final class Admin {
     }
 
     /**
-     * Erases all existing records with this key from the files of all replicas. Other records keep their offsets.
+     * Erases all existing records whose key has exactly these bytes from the files of all replicas. Other records keep their offsets.
      *
      * <p>Blocks without a timeout until the erasure is complete, or only unreachable or unrepairable replicas remain;
      * the receipt lists them. An interrupt ends the wait. Idempotent.
@@ -275,6 +276,18 @@ public final class Admin {
                         .setKey(ByteString.copyFrom(key))
                         .build(),
                 listener);
+    }
+
+    /**
+     * Erases the records that a {@linkplain MillraceClient#search search} for this key finds: those with its UTF-8 bytes,
+     * and those whose key decodes to it with its schema. See {@link #eraseKey(String, byte[], Consumer)}.
+     */
+    public ErasureReceipt eraseKey(String topic, String key, Consumer<ErasureReceipt.Progress> listener) {
+        if (!StandardCharsets.UTF_8.newEncoder().canEncode(key)) {
+            throw new IllegalArgumentException("The key has an unpaired surrogate, so it is not text.");
+        }
+        return erase(
+                EraseRecordsRequest.newBuilder().setTopic(topic).setTextKey(key).build(), listener);
     }
 
     /**

@@ -10,18 +10,21 @@ import org.jspecify.annotations.Nullable;
  * @param partitions the partitions that were searched
  * @param replicas the replicas of the shards that contain these partitions
  * @param backups the copies in the object store; null if the cluster has no backups
- * @param links the links of other clusters that have read the topic, as {@code CLUSTER_ID/LINK}; their copies are not
- *     erased
+ * @param links the links of other clusters that have read the topic, as {@code CLUSTER_ID/LINK}; running links erase
+ *     their copies later
+ * @param problems why records may remain or return, apart from the problems of replicas
  */
 public record ErasureReceipt(
         List<Partition> partitions,
         List<Replica> replicas,
         @Nullable Backups backups,
-        List<String> links) {
+        List<String> links,
+        List<String> problems) {
     public ErasureReceipt {
         partitions = List.copyOf(partitions);
         replicas = List.copyOf(replicas);
         links = List.copyOf(links);
+        problems = List.copyOf(problems);
     }
 
     /**
@@ -63,8 +66,8 @@ public record ErasureReceipt(
         return partitions.stream().mapToLong(Partition::records).sum();
     }
 
-    /** Returns whether the erasure is confirmed on all replicas. It does not consider {@link #backups} and {@link #links}. */
+    /** Returns whether the erasure is confirmed on all replicas, without {@link #problems}. It does not consider {@link #backups} and {@link #links}. */
     public boolean isComplete() {
-        return replicas.stream().allMatch(replica -> replica.cleanAt() != null);
+        return problems.isEmpty() && replicas.stream().allMatch(replica -> replica.cleanAt() != null);
     }
 }

@@ -31,7 +31,8 @@ final class ErasureWire {
                                 each.getProblem()))
                         .toList(),
                 wire.hasBackups() ? backups(wire.getBackups()) : null,
-                wire.getLinksList());
+                wire.getLinksList(),
+                wire.getProblemsList());
     }
 
     private static ErasureReceipt.Backups backups(ErasedBackups wire) {

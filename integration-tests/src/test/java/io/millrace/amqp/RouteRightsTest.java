@@ -105,7 +105,8 @@ final class RouteRightsTest {
 
             tenant.user.queues().create("dead", "ledger", true, QueueSettings.DEFAULT);
             tenant.asUser(channel -> publish(channel, "", "jobs", "allowed", List.of()));
-            await().atMost(PATIENCE).until(() -> tenant.admin.queues().dead("jobs", 9).size() == 1);
+            await().atMost(PATIENCE)
+                    .until(() -> tenant.admin.queues().dead("jobs", 9).size() == 1);
             assertThatThrownBy(() -> tenant.asRoot(channel -> channel.queueBind("dead", "amq.fanout", "")))
                     .rootCause()
                     .hasMessageContaining("the creator of that queue may not write to its topic 'ledger'");

@@ -241,11 +241,17 @@ final class SchemaCommandsTest {
     void anErasureDoesNotPassOverAKeyWithASchema() {
         run(0, "schema register orders-key - --type avro", "\"string\"");
         send(0, new byte[] {0, 0, 0, 0, 2, 6, 'a', 'd', 'a'}, new byte[1]);
-        String advice = "topic erase orders --key-format base64 --key AAAAAAIGYWRh --yes";
+        send(0, "ada".getBytes(UTF_8), new byte[1]);
+        send(0, new byte[] {0, 0, 0, 0, 2, 6, 'b', 'o', 'b'}, new byte[1]);
+        send(0, new byte[] {0, 0, 0, 9, 9, 6, 'a', 'd', 'a'}, new byte[1]);
+        send(0, new byte[] {0, 0, 0, 0, 2, 60, 'a', 'd', 'a'}, new byte[1]);
 
-        assertThat(run(0, "topic erase orders --key ada --yes")).contains(advice);
-        assertThat(run(0, advice)).contains("erased 1 record");
-        assertThat(run(0, "topic erase orders --key ada --yes")).doesNotContain(advice);
+        assertThat(run(4, "topic erase orders --key ada --yes"))
+                .contains("erased 2 records", "NOT COMPLETE", "partition 0, because the key at offset 4");
+        run(0, "topic erase orders --partition 0 --offset 4 --yes");
+        assertThat(run(0, "topic erase orders --key-format hex --key 626f62 --yes"))
+                .contains("erased 0 records");
+        assertThat(run(0, "topic erase orders --key bob --yes")).contains("erased 1 record ");
     }
 
     @Test

@@ -160,9 +160,7 @@ class MirrorCopyTest {
         SOON.until(() -> metric("bytes_total", "orders") > 0 && metric("lag_records", "orders") == 0);
 
         sourceClient.admin().eraseKey("orders", "c".getBytes(UTF_8), progress -> {});
-        assertThat(mirrors().verify("orders", "orders").differences())
-                .containsExactly(new Mirrors.Difference(0, 4, 4, "only here"));
-        mirrorClient.admin().eraseKey("orders", "c".getBytes(UTF_8), progress -> {});
+        SOON.untilAsserted(() -> assertThat(read("orders")).containsExactly("2b", "5d"));
         send("orders", "e");
         awaitEnd("orders", 7);
         assertThat(mirrors().verify("orders", "orders")).isEqualTo(new Mirrors.Comparison(3, List.of()));

@@ -73,7 +73,7 @@ public final class Broker implements RunningBroker {
         core = CoreParts.build(host, role);
         active = role.activate(core); // All later steps rely on metadata with at least the oldest supported formats.
         core.core().localShards().changed(); // the activation has found the leaders at other brokers
-        schemas = SchemaParts.start(host, core);
+        schemas = SchemaParts.start(host, role, core);
         StorageMaintenance.startVerification(host, role, core, active.health());
         BalanceParts balance = BalanceParts.start(host, role, core, active.health());
         TieringParts tiering = TieringParts.start(host, role, core, store);

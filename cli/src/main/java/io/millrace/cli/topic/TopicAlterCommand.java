@@ -132,8 +132,12 @@ final class TopicAlterCommand extends ClientCommand {
         if (set.isEmpty() && reset.isEmpty()) {
             return true;
         }
-        Optional<String> setting =
-                new RetentionChange(client.admin().describeTopic(name), set, reset, InstantSource.system().instant()).deletingSetting();
+        Optional<String> setting = new RetentionChange(
+                        client.admin().describeTopic(name),
+                        set,
+                        reset,
+                        InstantSource.system().instant())
+                .deletingSetting();
         if (setting.isEmpty()) {
             return true;
         }

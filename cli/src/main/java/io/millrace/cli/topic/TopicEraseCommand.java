@@ -5,22 +5,18 @@ import io.millrace.cli.command.KeyFormatOption;
 import io.millrace.cli.command.ListingCommand;
 import io.millrace.cli.input.TextCheck;
 import io.millrace.cli.output.Figures;
+import io.millrace.cli.output.Legible;
 import io.millrace.cli.output.Progress;
 import io.millrace.cli.output.Table;
+import io.millrace.client.Admin;
 import io.millrace.client.ErasureReceipt;
 import io.millrace.client.MillraceClient;
-import io.millrace.client.MillraceException;
-import io.millrace.client.SearchProgress;
 import io.millrace.client.TopicPartition;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.Arrays;
-import java.util.Base64;
+import java.util.List;
 import java.util.Objects;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -46,15 +42,14 @@ import picocli.CommandLine.Parameters;
             "  millrace topic erase accounts --key 4711 --key-format long --yes",
             "  millrace topic erase customers --partition 3 --offset 1048576 --yes",
             "",
-            "If no key has these bytes, but one with a schema decodes to them, the command prints how to erase it.",
-            "",
             "An offline broker erases the records when it comes back online. In that case, the"
                     + " receipt lists the broker and the exit code is 4. It is safe to run the command again.",
             "",
-            "Backups contain the records until backup.retention has passed. The exit code is also 4 if a"
-                    + " lock or another repository in the object store may keep them for longer.",
+            "If the cluster has backups, the erasure ends with a restore point. Earlier ones contain the records until"
+                    + " backup.retention has passed. The exit code is also 4 if the object store may keep them for longer.",
             "",
-            "Mirrors of the topic in other clusters keep the records. The receipt names their links."
+            "The receipt names the links of other clusters that have read the topic. They erase the records in their"
+                    + " mirrors later."
         })
 final class TopicEraseCommand extends ListingCommand {
     @Parameters(paramLabel = "TOPIC", description = "Topic name.")
@@ -63,7 +58,7 @@ final class TopicEraseCommand extends ListingCommand {
     @Option(
             names = {"-k", "--key"},
             paramLabel = "KEY",
-            description = "Erase all records whose key has exactly these bytes.")
+            description = "Erase all records with this key. A text also matches the keys that a schema decodes to it.")
     private @Nullable String key;
 
     @Mixin
@@ -95,6 +90,9 @@ final class TopicEraseCommand extends ListingCommand {
                 "specify either --key, or --partition and --offset");
         keyBytes = keyFormat.bytes(key);
         rejectIf(
+                key != null && !TextCheck.isIntact(key),
+                "the key is not UTF-8 text, so nothing was erased; pass it as UTF-8, or use --key-format hex");
+        rejectIf(
                 !yes,
                 "erased records cannot be recovered; use --yes to erase "
                         + (key == null
@@ -109,12 +107,7 @@ final class TopicEraseCommand extends ListingCommand {
         Consumer<ErasureReceipt.Progress> listener = now -> progress.update(
                 now.records(),
                 (done(now.partitionsDone(), now.partitions()) + done(now.replicasDone(), now.replicas())) / 2);
-        Integer number = partition;
-        Long place = offset;
-
-        ErasureReceipt receipt = number != null && place != null
-                ? client.admin().eraseRecord(new TopicPartition(name, number), place, listener)
-                : client.admin().eraseKey(name, Objects.requireNonNull(keyBytes), listener);
+        ErasureReceipt receipt = erase(client.admin(), listener);
         progress.clear();
         if (isForScripts()) {
             printValue(receipt);
@@ -122,47 +115,28 @@ final class TopicEraseCommand extends ListingCommand {
             print(receipt);
         }
         if (key != null && keyFormat.isText() && receipt.records() == 0) {
-            String why = TextCheck.isIntact(key)
-                    ? withoutMatch(encodedKeys(client, Objects.requireNonNull(keyBytes)))
-                    : "nothing was erased, because the key is not UTF-8 text. Pass it as UTF-8.";
-            printError("millrace: " + why);
+            printError("millrace: no records match this key; they may already have been erased."
+                    + " For a binary key, use --key-format.");
         }
+        return receipt.isComplete() && keepers(receipt).isEmpty() ? ExitCode.OK : ExitCode.UNAVAILABLE;
+    }
+
+    private ErasureReceipt erase(Admin admin, Consumer<ErasureReceipt.Progress> listener) {
+        if (partition != null && offset != null) {
+            return admin.eraseRecord(new TopicPartition(name, partition), offset, listener);
+        }
+        return keyFormat.isText()
+                ? admin.eraseKey(name, Objects.requireNonNull(key), listener)
+                : admin.eraseKey(name, Objects.requireNonNull(keyBytes), listener);
+    }
+
+    /** Returns what may keep copies in the object store beyond the date of the receipt. */
+    private static List<String> keepers(ErasureReceipt receipt) {
         ErasureReceipt.Backups backups = receipt.backups();
-        return receipt.isComplete() && (backups == null || backups.keptBy().isEmpty())
-                ? ExitCode.OK
-                : ExitCode.UNAVAILABLE;
-    }
-
-    /** A search also finds the keys that decode to the text. Their records must not seem to be erased. */
-    private Set<String> encodedKeys(MillraceClient client, byte[] text) {
-        Set<String> keys = new TreeSet<>();
-        try {
-            if (client.schemas().list().isEmpty()) {
-                return keys;
-            }
-            SearchProgress end = client.search(name).key(text).run(record -> {
-                if (record.key() != null && !Arrays.equals(record.key(), text)) {
-                    keys.add(Base64.getEncoder().encodeToString(record.key()));
-                }
-            });
-            if (keys.isEmpty() && end.state() != SearchProgress.State.COMPLETE) {
-                printError("millrace: could not check all records for keys with a schema; use 'millrace search --key'");
-            }
-        } catch (MillraceException e) {
-            printError("millrace: could not check for keys with a schema: " + e.getMessage());
-        }
-        return keys;
-    }
-
-    private String withoutMatch(Set<String> encodedKeys) {
-        if (encodedKeys.isEmpty()) {
-            return "no records match this key; they may already have been erased."
-                    + " For an integer key, or one with a schema, use --key-format.";
-        }
-        return "records with this key remain, because it is stored with a schema. Erase them as follows, and repeat this command:"
-                + encodedKeys.stream()
-                        .map(one -> "\n  millrace topic erase " + name + " --key-format base64 --key " + one + " --yes")
-                        .collect(Collectors.joining());
+        return backups == null
+                ? List.of()
+                : Stream.concat(backups.keptBy().stream(), backups.keptByBucket().stream())
+                        .toList();
     }
 
     private static double done(int some, int all) {
@@ -190,18 +164,17 @@ final class TopicEraseCommand extends ListingCommand {
         print("erased " + Figures.count(receipt.records(), "record") + " of topic " + name
                 + (receipt.isComplete()
                         ? ": removed from the files of all replicas"
-                        : "; NOT YET ERASED ON ALL REPLICAS"));
+                        : "; THE ERASURE IS NOT COMPLETE"));
+        receipt.problems().forEach(problem -> print(Legible.text(problem)));
         ErasureReceipt.Backups backups = receipt.backups();
-        if (backups != null) {
-            Instant until = backups.until();
-            if (until != null) {
-                print("backups contain the records until about " + until.truncatedTo(ChronoUnit.SECONDS)
-                        + "; an administrator can delete them now with 'millrace backup prune'");
-            }
-            Stream.concat(backups.keptBy().stream(), backups.keptByBucket().stream())
-                    .forEach(keeper -> print("COPIES MAY REMAIN because of " + keeper));
+        Instant until = backups == null ? null : backups.until();
+        if (until != null) {
+            print("backups contain the records until about " + until.truncatedTo(ChronoUnit.SECONDS)
+                    + "; an administrator can delete them earlier with 'millrace backup prune'");
         }
+        keepers(receipt).forEach(keeper -> print("COPIES MAY REMAIN because of " + keeper));
         receipt.links()
-                .forEach(link -> print("link " + link + " has read the topic; erase the records in its cluster too"));
+                .forEach(link -> print("link " + link + " has read the topic. If it is still running, it erases the"
+                        + " records in its mirror; check that with 'millrace mirror describe' in its cluster"));
     }
 }

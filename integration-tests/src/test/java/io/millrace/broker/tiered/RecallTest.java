@@ -146,7 +146,7 @@ final class RecallTest {
             assertThat(client.admin()
                             .eraseKey("kept", "key".getBytes(UTF_8), progress -> {})
                             .toString())
-                    .doesNotContain("object store");
+                    .containsPattern("repository [0-9a-f-]{36}, unless it has been deleted");
         }
         StoredBackups other = new StoredBackups(directory.resolve("other"));
         try (TestBroker broker = other.start(data)) {

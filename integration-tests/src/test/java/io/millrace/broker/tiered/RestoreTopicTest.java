@@ -20,6 +20,7 @@ import io.millrace.broker.clean.Erasures;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.client.Backups;
 import io.millrace.client.Consumer;
+import io.millrace.client.ErasureReceipt;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
@@ -354,17 +355,15 @@ class RestoreTopicTest {
                 client.admin().eraseKey("orders", CUSTOMER, progress -> {}).backups());
 
         assertThat(copies.keptByBucket()).containsExactly("a lock");
-        assertThat(copies.keptBy())
-                .as("what changes the exit code of the command")
-                .isEmpty();
+        assertThat(copies.keptBy()).isEmpty();
         assertThat(copies.until()).isAfter(before.plus(Duration.ofDays(37)));
     }
 
     @Test
     void anErasureCountsForAFormerRepository() {
-        backUpWithCustomer();
+        Instant before = backUpWithCustomer();
         client.admin().eraseKey("orders", CUSTOMER, progress -> {});
-        Restore former = COPY.from(repository().id());
+        Restore former = COPY.from(repository().id()).at(before);
         backups.initRepository();
 
         assertRefused(() -> backups.plan(former), ErrorCode.INVALID_REQUEST, "--with-erased-records");
@@ -376,25 +375,35 @@ class RestoreTopicTest {
     }
 
     @Test
-    void thePlanForALostClusterSaysFromWhenOnErasuresAreUnknown() {
-        Instant first = backUpWithCustomer();
-        Instant newest = backUp();
+    void anErasureOutlastsTheLossOfTheCluster() {
+        Instant before = backUpWithCustomer();
         String source = repository().id();
         Restore lost = COPY.from(source);
-        client.admin().eraseKey("orders", CUSTOMER, progress -> {});
+        assertThat(client.admin().eraseKey("orders", CUSTOMER, progress -> {}).isComplete())
+                .isTrue();
         stop();
         start("other", Time.system());
 
-        for (Restore restore : List.of(lost, lost.at(first))) {
-            assertThat(backups.plan(restore).warnings())
-                    .singleElement()
-                    .asString()
-                    .contains("Repeat the erasures that ended after " + newest);
-        }
+        assertRefused(() -> backups.plan(lost.at(before)), ErrorCode.INVALID_REQUEST, "--with-erased-records");
+        assertThat(restore(backups, Restore.topic("orders", "orders").from(source))
+                        .warnings())
+                .isEmpty();
+        assertThat(committed(client, "orders")).isEmpty();
 
-        restore(backups, Restore.topic("orders", "orders").from(source));
         client.admin().eraseKey("orders", CUSTOMER, progress -> {});
         assertRefused(() -> backups.plan(lost), ErrorCode.INVALID_REQUEST, "--with-erased-records");
+    }
+
+    @Test
+    void anErasureWithoutARestorePointIsIncomplete() {
+        backUpWithCustomer();
+        var unused = faults.readOnly();
+
+        ErasureReceipt receipt = client.admin().eraseKey("orders", CUSTOMER, progress -> {});
+
+        assertThat(receipt.isComplete()).isFalse();
+        assertThat(receipt.problems()).singleElement().asString().contains("no restore point was taken");
+        assertThat(committed(client, "orders")).isEmpty();
     }
 
     @Test
@@ -448,11 +457,12 @@ class RestoreTopicTest {
 
     @Test
     void warnsOfAnErasureFromACopyThatWasDeleted() {
-        restore(backups, COPY.at(backUpWithCustomer()));
+        Instant before = backUpWithCustomer();
+        restore(backups, COPY.at(before));
         client.admin().eraseKey("copy", CUSTOMER, progress -> {});
         client.admin().deleteTopic("copy");
 
-        assertThat(backups.plan(Restore.topic("orders", "again")).warnings())
+        assertThat(backups.plan(Restore.topic("orders", "again").at(before)).warnings())
                 .singleElement()
                 .asString()
                 .contains("has since been deleted");
@@ -489,10 +499,7 @@ class RestoreTopicTest {
         stop();
         start("other", Time.system());
 
-        assertThat(restore(backups, COPY).warnings())
-                .satisfiesExactly(
-                        first -> assertThat(first).contains("Repeat the erasures"),
-                        second -> assertThat(second).contains("lacks repository.json"));
+        assertThat(restore(backups, COPY).warnings()).singleElement().asString().contains("lacks repository.json");
 
         assertThat(committed(client, "copy")).containsExactly("a");
         stop();

@@ -54,9 +54,9 @@ final class UnwritableStoreTest {
             assertThat(broker.backups.verify().records()).isEqualTo(2);
 
             assertThat(broker.restore(Restore.cluster()).warnings())
-                    .satisfiesExactly(
-                            first -> assertThat(first).contains("cannot write to the object store"),
-                            second -> assertThat(second).contains("Repeat the erasures"));
+                    .singleElement()
+                    .asString()
+                    .contains("cannot write to the object store");
 
             assertThat(broker.read("orders")).containsExactly("a", "b");
             await().untilAsserted(() -> assertThat(broker.backups.status().dependencies())

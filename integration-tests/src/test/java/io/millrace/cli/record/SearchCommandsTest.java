@@ -77,7 +77,7 @@ final class SearchCommandsTest {
     @Test
     void erasesABinaryKey() {
         send(ByteBuffer.allocate(4).putInt(-2).array(), "int");
-        assertThat(run(0, "topic erase TOPIC --key=Zo\ufffd --yes").err()).contains("nothing was erased");
+        assertThat(run(2, "topic erase TOPIC --key=Zo\ufffd --yes").err()).contains("nothing was erased");
         assertThat(run(0, "topic erase TOPIC --key=-2 --yes").err()).contains("--key-format");
         assertThat(run(0, "topic erase TOPIC --key=-2 --key-format int --yes").out())
                 .contains("erased 1 record ");

@@ -253,7 +253,7 @@ class TwoSitesIT {
 
     @Test
     @Nightly
-    void aKeyThatIsErasedAtBothSitesLeavesBothDisks() {
+    void aKeyThatIsErasedAtTheSourceLeavesTheDisksOfBothSites() {
         String secret = "customer-4711-who-wants-to-be-forgotten";
         east.admin().createTopic(NewTopic.of(TOPIC, 1));
         east.write(TOPIC, "before", secret, "after");
@@ -261,9 +261,11 @@ class TwoSitesIT {
         west.mirrors().create(east.everything());
         west.awaitCopy(east, TOPIC);
 
-        assertThat(erase(east, secret).links()).singleElement().asString().endsWith("/from-east");
         assertThat(ByteSearch.filesWith(west.data(), secret)).isNotEmpty();
-        assertThat(erase(west, secret).records()).isEqualTo(1);
+
+        assertThat(erase(east, secret).links()).singleElement().asString().endsWith("/from-east");
+        await().atMost(Duration.ofMinutes(1))
+                .until(() -> ByteSearch.filesWith(west.data(), secret).isEmpty());
 
         east.write(TOPIC, "later");
         west.awaitCopy(east, TOPIC);

@@ -130,11 +130,20 @@ final class BucketRules {
         if (keepsVersions()) {
             keptBy.add("the versioning of bucket " + bucket + ", whose noncurrent versions may never expire");
         }
-        if (lock != null) {
+        if (lock != null && lockDays() == 0) {
             keptBy.add("the Object Lock of bucket " + bucket + ", which keeps each object for " + period(lock));
         }
         unchecked.forEach(failure -> keptBy.add("an unknown setting. " + failure));
-        return new DeletedObjects(Duration.ofDays(hasVersions ? versionDays().orElse(0) : 0), keptBy);
+        return new DeletedObjects(
+                Duration.ofDays(Math.max(lockDays(), hasVersions ? versionDays().orElse(0) : 0)), keptBy);
+    }
+
+    /** Returns the longest time for which the lock keeps an object; 0: there is no lock, or its period is unknown. */
+    private long lockDays() {
+        if (lock == null) {
+            return 0;
+        }
+        return lock.years() != null ? 366L * lock.years() : Objects.requireNonNullElse(lock.days(), 0);
     }
 
     private boolean keepsVersions() {

@@ -325,7 +325,7 @@ class S3StoreTest extends ObjectStoreContract {
         scriptVersionsThatExpire(locked);
         assertThat(store.warnings()).singleElement().asString().contains("Object Lock of 7 year");
         scriptVersionsThatExpire(locked);
-        assertThat(store.deletedObjects().keptBy()).singleElement().asString().contains("Object Lock", "7 year");
+        assertThat(store.deletedObjects()).isEqualTo(new DeletedObjects(Duration.ofDays(7 * 366), List.of()));
 
         scriptVersionsThatExpire(error(403, "AccessDenied"));
         assertThat(store.warnings()).singleElement().asString().contains("s3:GetBucketObjectLockConfiguration");

@@ -155,7 +155,7 @@ class ErasureTest {
             Target secret = Target.key(SECRET.getBytes(StandardCharsets.UTF_8));
             assertThat(Erasure.step(stored, P0, secret, 0, 2, Pace.UNBOUNDED).records())
                     .isZero();
-            assertThat(Erasure.finish(replica.shard, P0, secret)).isTrue();
+            assertThat(Erasure.finish(replica.shard, P0, secret.filter())).isTrue();
             assertThat(stored.look(P0).partition().bytes()).isZero();
             order(replica);
             assertThat(ByteSearch.filesWith(directory, SECRET)).isEmpty();

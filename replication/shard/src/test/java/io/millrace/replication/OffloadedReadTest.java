@@ -274,7 +274,7 @@ final class OffloadedReadTest {
         rig.execute(new ShardCommand.TrimPartition(P0, 3));
 
         assertThat(erase("k1").records()).isZero();
-        assertThat(Erasure.finish(shard, P0, key("k1"))).isTrue();
+        assertThat(Erasure.finish(shard, P0, key("k1").filter())).isTrue();
 
         assertThat(shard.blockIndex().all(stored(P0).handle())).containsExactly(second);
     }
@@ -286,7 +286,7 @@ final class OffloadedReadTest {
         erase("k1");
         shard.blockCommands().evict(List.of(block));
 
-        assertThat(Erasure.finish(shard, P0, key("k1"))).isTrue();
+        assertThat(Erasure.finish(shard, P0, key("k1").filter())).isTrue();
 
         assertThat(shard.blockIndex().all(stored(P0).handle())).isEmpty();
         assertThat(rig.records(P0, 3, 1 << 20)).extracting(LogRecord::offset).containsExactly(3L, 4L);

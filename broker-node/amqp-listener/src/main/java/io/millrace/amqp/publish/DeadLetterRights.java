@@ -9,7 +9,6 @@ import io.millrace.broker.access.RouteAuthors.Origin;
 import io.millrace.broker.access.RouteAuthors.Route;
 import io.millrace.broker.login.Logins;
 import io.millrace.broker.login.QueueStorage;
-import io.millrace.broker.metadata.image.DeadLetterRoute;
 import io.millrace.broker.metadata.image.QueuePolicy;
 import io.millrace.broker.metadata.policy.PolicyKey;
 import java.time.Duration;

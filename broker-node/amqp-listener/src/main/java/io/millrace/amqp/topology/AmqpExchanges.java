@@ -1,8 +1,5 @@
 package io.millrace.amqp.topology;
 
-import io.millrace.broker.login.QueueStorage;
-import io.millrace.broker.access.RouteAuthors.Route;
-import io.millrace.broker.access.Access.QueueSource;
 import com.google.protobuf.ByteString;
 import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.amqp.queue.Inequivalence;
@@ -22,7 +19,10 @@ import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ClientMethod;
 import io.millrace.amqp.wire.Names;
 import io.millrace.amqp.wire.ReplyCode;
+import io.millrace.broker.access.Access.QueueSource;
+import io.millrace.broker.access.RouteAuthors.Route;
 import io.millrace.broker.core.Core;
+import io.millrace.broker.login.QueueStorage;
 import io.millrace.broker.metadata.exchange.BindingEntry;
 import io.millrace.broker.metadata.exchange.ExchangeEntry;
 import io.millrace.broker.metadata.exchange.ExchangeSet;

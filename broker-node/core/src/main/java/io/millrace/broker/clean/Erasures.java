@@ -8,11 +8,13 @@ import io.millrace.broker.fetch.ReadLeases;
 import io.millrace.broker.leader.Retry;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats.Capability;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.layout.Reassignment;
+import io.millrace.broker.metadata.mirror.MirrorCommands;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.routing.CallPolicy;
 import io.millrace.broker.metadata.routing.CallTarget;
@@ -34,7 +36,6 @@ import io.millrace.replication.clean.Erasure.Target;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
-import io.millrace.v1.ErasedBackups;
 import io.millrace.v1.ErasedPartition;
 import io.millrace.v1.ErasedReplica;
 import io.millrace.v1.ErasureProgress;
@@ -62,7 +63,9 @@ import org.jspecify.annotations.Nullable;
  * completed and can be deleted.
  * </ol>
  *
- * Copies in the object store are deleted later: see {@link BackupErasures}. All steps can be repeated, also by another broker. Thread safe; a call blocks its thread until it ends.
+ * It ends with a restore point. Copies in the object store are deleted later: see {@link BackupErasures}. Links erase
+ * their copies when they see that the topic's count of erasures has changed. All steps can be repeated, also by
+ * another broker. Thread safe; a call blocks its thread until it ends.
  */
 public record Erasures(
         MetadataShard metadata,
@@ -94,6 +97,9 @@ public record Erasures(
 
     private static final int REFILL_AFTER_ROUNDS = 40;
 
+    /** A receipt names the keys that cannot be decoded for this many partitions. */
+    private static final int MAX_UNDECODED = 10;
+
     /** Is notified of the progress. */
     public interface Listener {
         void progress(ErasureProgress progress);
@@ -120,28 +126,68 @@ public record Erasures(
     private ErasureReceipt run(Topic topic, List<Integer> numbers, Target target, Listener listener) {
         SchemasTopic.requireUnowned(topic, "erase records");
         List<ErasedPartition> erased = new ArrayList<>();
+        List<String> problems = new ArrayList<>();
         long records = 0;
-        for (int number : numbers) {
-            ErasedPartition one = erase(topic, number, target, erased.size(), numbers.size(), records, listener);
-            erased.add(one);
-            records += one.getRecords();
+        try {
+            for (int number : numbers) {
+                ErasedPartition one =
+                        erase(topic, number, target, erased.size(), numbers.size(), records, problems, listener);
+                erased.add(one);
+                records += one.getRecords();
+            }
+        } finally {
+            // An erasure that fails may have erased records too.
+            notifyLinks(topic, problems);
         }
+        return purge(topic, numbers, records, listener).toBuilder()
+                .addAllPartitions(erased)
+                .addAllProblems(problems)
+                .build();
+    }
+
+    /**
+     * Counts the erasure. That is needed even if no link has read the topic, because the source of a promoted topic may
+     * become its mirror.
+     */
+    private void notifyLinks(Topic topic, List<String> problems) {
+        ClusterImage image = metadata.image();
+        if (image.has(Capability.TIME_ORDER /*COPIED_ERASURES*/)) {
+            Fault fault = metadata.topics()
+                    .changeMirrors(List.of(MirrorCommands.countErasure(topic)))
+                    .get(0)
+                    .fault();
+            if (fault != null) {
+                problems.add(
+                        "Mirrors of the topic may keep the records. Repeat the erasure. Cause: " + fault.message());
+            }
+        } else if (!Partitions.asOf(image, topic).readingLinks().isEmpty()) {
+            problems.add("Mirrors of the topic keep the records, because this cluster's upgrade is not finalized. Erase"
+                    + " them there too, or finalize the upgrade and repeat the erasure.");
+        }
+    }
+
+    /**
+     * Deletes the bytes of records that have been removed from some partitions, and takes a restore point. Checks no
+     * rights.
+     *
+     * @param records their number, for the listener
+     * @return a receipt without partitions
+     */
+    public ErasureReceipt purge(Topic topic, List<Integer> numbers, long records, Listener listener) {
         // The second period is for reads that were in progress.
         long unsentEndNanos = nanos.getAsLong() + 2 * MAX_UNSENT_TIME.toNanos();
         SortedMap<Integer, Long> orders = new TreeMap<>();
         Topic now = Partitions.asOf(endReassignments(topic, listener), topic);
-        ErasedBackups copies = backups.erased(topic);
+        long lastBackup = backups.erased(topic);
         for (int number : numbers) {
             orders.computeIfAbsent(Partitions.shardOf(now, number), shard -> order(shard, topic));
         }
         now.formerShards().forEach(former -> orders.computeIfAbsent(former, shard -> order(shard, topic)));
         Wait waiting = new Wait(topic, orders, numbers.size(), records, listener);
-        ErasureReceipt.Builder receipt = ErasureReceipt.newBuilder()
-                .addAllPartitions(erased)
-                .addAllReplicas(waiting.run())
-                .addAllLinks(now.readingLinks());
-        if (copies != null) {
-            receipt.setBackups(copies);
+        ErasureReceipt.Builder receipt =
+                ErasureReceipt.newBuilder().addAllReplicas(waiting.run()).addAllLinks(now.readingLinks());
+        if (lastBackup != BackupErasures.NO_BACKUPS) {
+            backups.finish(lastBackup, receipt);
         }
         pause(Duration.ofNanos(unsentEndNanos - nanos.getAsLong()), topic, listener);
         return receipt.build();
@@ -191,19 +237,27 @@ public record Erasures(
     }
 
     private ErasedPartition erase(
-            Topic topic, int number, Target target, int done, int partitions, long before, Listener listener) {
+            Topic topic,
+            int number,
+            Target target,
+            int done,
+            int partitions,
+            long before,
+            List<String> problems,
+            Listener listener) {
         EraseStepRequest.Builder request = EraseStepRequest.newBuilder()
                 .setTopicId(IdBytes.of(topic.id()))
                 .setNumber(number)
                 .setOffset(target.offset());
         if (target.key() != null) {
-            request.setHasKey(true).setKey(ByteString.copyFrom(target.key()));
+            request.setHasKey(!target.isText()).setIsText(target.isText()).setKey(ByteString.copyFrom(target.key()));
         }
 
         long next = 0;
         long end = -1;
         long records = 0;
         long bytes = 0;
+        String undecoded = "";
         while (end < 0 || next < end) {
             checkNotCancelled(topic, listener);
             EraseStepResponse part = step(topic, number, request.setFrom(next).setEnd(end));
@@ -211,11 +265,17 @@ public record Erasures(
             end = part.getEnd();
             records += part.getRecords();
             bytes += part.getBytes();
+            undecoded = undecoded.isEmpty() ? part.getUndecoded() : undecoded;
             listener.progress(ErasureProgress.newBuilder()
                     .setPartitionsDone(done)
                     .setPartitions(partitions)
                     .setRecords(before + records)
                     .build());
+        }
+        if (!undecoded.isEmpty() && problems.size() < MAX_UNDECODED) {
+            problems.add(
+                    "Records may remain in partition " + number + ", because the key at " + undecoded
+                            + " cannot be decoded. Erase that record by its offset and repeat the erasure, or give the key as bytes.");
         }
         return ErasedPartition.newBuilder()
                 .setPartition(number)
@@ -230,7 +290,7 @@ public record Erasures(
      * nothing, and must not count against restore points. So only an erasure by key is recorded in advance.
      */
     private EraseStepResponse step(Topic topic, int number, EraseStepRequest.Builder request) {
-        if (request.getHasKey()) {
+        if (request.getHasKey() || request.getIsText()) {
             backups.erasing(topic);
         }
         boolean isRefused = false;
@@ -238,6 +298,13 @@ public record Erasures(
             return callLeader(new PartitionId(topic.id(), number), request);
         } catch (FaultException e) {
             isRefused = e.fault().code() == ErrorCode.OFFSET_OUT_OF_RANGE;
+            if (isRefused && request.getIsText()) {
+                throw Faults.failed(
+                        ErrorCode.UNSUPPORTED_VERSION,
+                        Topic.resource(topic.name(), number),
+                        "The erasure is incomplete, because the partition's leader runs an earlier release, which cannot"
+                                + " decode keys. Upgrade all brokers and repeat it, or give the key as bytes.");
+            }
             throw e;
         } finally {
             if (!isRefused) {

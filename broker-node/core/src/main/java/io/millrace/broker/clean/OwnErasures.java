@@ -1,9 +1,11 @@
 package io.millrace.broker.clean;
 
+import io.millrace.broker.fetch.KeyPattern;
 import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.host.RatePace;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.metadata.scale.ShardChanges;
@@ -18,6 +20,7 @@ import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.clean.Erasure;
 import io.millrace.replication.clean.Erasure.Step;
 import io.millrace.replication.clean.Erasure.Target;
+import io.millrace.replication.clean.RecordFilter;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
@@ -34,7 +37,11 @@ import java.util.function.Supplier;
  * @param erasing is called before the log end of an erasure is read
  */
 public record OwnErasures(
-        OpenShards shards, Supplier<ClusterImage> image, Consumer<PartitionId> erasing, LongSupplier nanos) {
+        OpenShards shards,
+        Supplier<ClusterImage> image,
+        Consumer<PartitionId> erasing,
+        DecodedKeys.Source keys,
+        LongSupplier nanos) {
     /** Maximum duration of one step, whose answer reports the progress. */
     private static final Duration STEP = Duration.ofSeconds(2);
 
@@ -54,8 +61,9 @@ public record OwnErasures(
      */
     private EraseStepResponse step(EraseStepRequest request) {
         PartitionId id = new PartitionId(IdBytes.requested(request.getTopicId()), request.getNumber());
-        Target target =
-                request.getHasKey() ? Target.key(request.getKey().toByteArray()) : Target.offset(request.getOffset());
+        Target target = request.getHasKey() || request.getIsText()
+                ? Target.key(request.getKey().toByteArray())
+                : Target.offset(request.getOffset());
         long end = request.getEnd(); // -1: the log end
         Shard shard = shards.required(request.getShard());
         if (end < 0) {
@@ -75,17 +83,29 @@ public record OwnErasures(
         }
         long last = end >= 0 ? end : target.key() == null ? target.offset() + 1 : status.logEnd();
         long first = Math.max(request.getFrom(), target.key() == null ? target.offset() : 0);
+        TextKeyFilter text =
+                request.getIsText() ? textFilter(id, request.getKey().toByteArray()) : null;
+        RecordFilter filter = text == null ? target.filter() : text;
         long until = nanos.getAsLong() + STEP.toNanos();
         RatePace rate = new RatePace(BYTES_PER_SECOND, nanos);
         Pace pace = bytes -> nanos.getAsLong() - until < 0 && rate.take(bytes);
-        Step step = Erasure.step(shard.batches(), id, target, first, last, pace);
-        boolean isRepeated = step.next() >= last && !Erasure.finish(shard, id, target);
+        Step step = Erasure.step(shard.batches(), id, filter, first, last, pace);
+        boolean isRepeated = step.next() >= last && !Erasure.finish(shard, id, filter);
         return EraseStepResponse.newBuilder()
                 .setNext(isRepeated ? last - 1 : step.next())
                 .setEnd(last)
                 .setRecords(step.records())
                 .setBytes(step.bytes())
+                .setUndecoded(text == null ? "" : text.undecoded())
                 .build();
+    }
+
+    private TextKeyFilter textFilter(PartitionId id, byte[] key) {
+        Topic topic = image.get().topic(id.topic());
+        if (topic == null) {
+            throw Faults.unavailable("partition/" + id, "This broker does not know the topic yet. Try again.");
+        }
+        return new TextKeyFilter(keys.open(topic.namespace(), new KeyPattern(key)));
     }
 
     /**

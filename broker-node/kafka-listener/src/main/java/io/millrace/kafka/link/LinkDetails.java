@@ -48,6 +48,7 @@ public final class LinkDetails {
         TopicDetails.Builder details = TopicDetails.newBuilder()
                 .setHasRanges(topic.placement() == Placement.RANGES)
                 .setReadOnly(topic.mode().readOnly() && !topic.mode().isPending())
+                .setErasures(topic.erasures())
                 .setIsMirror(topic.mode().isMirrored() || topic.mode().isPromoting());
         if (topic.placement() == Placement.RANGES) {
             topic.ranges().forEach(range -> details.addRangeStarts(range.low()));

@@ -82,8 +82,8 @@ public final class RouteAuthors {
         Stream<Principal> ofArguments = route.origin() == Origin.ARGUMENTS ? declarers() : Stream.of();
         Stream<Principal> ofPolicy =
                 route.origin() == Origin.POLICY || route.hasPolicyKey() ? all(this::maySetPolicy) : Stream.of();
-        boolean isCreatorUnknown =
-                route.topic().creator() == QueueCreator.UNKNOWN && route.topic().group().isEmpty();
+        boolean isCreatorUnknown = route.topic().creator() == QueueCreator.UNKNOWN
+                && route.topic().group().isEmpty();
         Stream<Principal> ofTarget = isCreatorUnknown ? creators() : Stream.of();
         return Streams.concat(ofArguments, ofPolicy, ofTarget)
                 .filter(author -> !rights(author).mayWriteThrough(Resource.queue(route.target()), route.topic()))

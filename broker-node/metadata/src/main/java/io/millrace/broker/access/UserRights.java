@@ -64,7 +64,8 @@ record UserRights(Access access, Rules rules, Principal client, Namespace namesp
         return !queue.equals(Resource.EVERY_QUEUE)
                 && (source.creator() == QueueCreator.READER
                         || (byName(Operation.CREATE, queue).isAllowed()
-                                && decide(Operation.READ, Resource.topic(source.topic())).isAllowed()));
+                                && decide(Operation.READ, Resource.topic(source.topic()))
+                                        .isAllowed()));
     }
 
     /** @param needsRule whether the other name needs a rule that allows it. A rule that denies it always applies */

@@ -41,7 +41,10 @@ final class QueueSourceRightsTest {
                 .map(QueueSourceRightsTest::rule)
                 .toList();
         AccessImage image = new AccessImage(Map.of("bob", bob), Map.of(), Map.of(), new TreeSet<>(parsed));
-        var source = new Access.QueueSource("pay", queue.startsWith("share.") ? "g" : "", queue.equals("closed") ? QueueCreator.READER : QueueCreator.UNKNOWN);
+        var source = new Access.QueueSource(
+                "pay",
+                queue.startsWith("share.") ? "g" : "",
+                queue.equals("closed") ? QueueCreator.READER : QueueCreator.UNKNOWN);
         Access access = new Access(() -> image, topic -> List.of(), any -> List.of(source), Audit.NONE);
         Caller caller = new Caller("bob", "", new Login(new Credential.Checked()), Namespace.DEFAULT, access);
         assertThat(Stream.of(Operation.READ, Operation.WRITE, Operation.ALTER, Operation.DELETE, Operation.DESCRIBE)

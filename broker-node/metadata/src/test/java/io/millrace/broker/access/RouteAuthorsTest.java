@@ -67,11 +67,14 @@ final class RouteAuthorsTest {
                 Set.of("policy", "keyed").contains(author) ? Origin.POLICY : Origin.ARGUMENTS,
                 author.equals("keyed"),
                 "app-dead",
-                new Access.QueueSource("pay", "", switch (author) {
-                    case "older" -> QueueCreator.UNKNOWN;
-                    case "reader" -> QueueCreator.READER;
-                    default -> QueueCreator.WRITER;
-                }));
+                new Access.QueueSource(
+                        "pay",
+                        "",
+                        switch (author) {
+                            case "older" -> QueueCreator.UNKNOWN;
+                            case "reader" -> QueueCreator.READER;
+                            default -> QueueCreator.WRITER;
+                        }));
         assertThat(new RouteAuthors(access, author.equals("provider"), route)
                         .refused()
                         .orElse(""))

@@ -285,7 +285,9 @@ public record LinkReport(
         if (state.getLostOffsets() > 0) {
             return "lost " + state.getLostOffsets() + " offset(s), which the source deleted before they were copied";
         }
-        return state.getNeedsSweep() ? "may have missed a tombstone, and is being compared with the source" : "";
+        return state.getNeedsSweep()
+                ? "may have records that the source has deleted, and is being compared with it"
+                : "";
     }
 
     /** Names only the first partition with each problem, since an unreachable source affects all. */

@@ -128,6 +128,7 @@ public final class PartitionStates {
                 .setCaughtUpMillis(progress.caughtUpMillis())
                 .setLostOffsets(progress.lostOffsets())
                 .setNeedsSweep(progress.needsSweep())
+                .setErasures(progress.erasures())
                 .setProblem(progress.problem())
                 // Only a stored failure stops the topic: the next leader would not know another one.
                 .setFailure(status.progress().failure());

@@ -88,7 +88,10 @@ record PromotionCheck(
                     + (plan.link().paused() ? "Resume the link" : "Stop the source's producers, and wait for the copy");
         }
         if (state.getNeedsSweep()) {
-            return "may have missed a tombstone, and is still being compared with the source";
+            return "may have records that the source has deleted, and is still being compared with it";
+        }
+        if (state.getErasures() != LinkPlan.details(source).getErasures()) {
+            return "has not repeated the erasures of the source yet. That needs a running link and a finalized upgrade";
         }
         if (!needsEpochEnd(source, state)) {
             return "";

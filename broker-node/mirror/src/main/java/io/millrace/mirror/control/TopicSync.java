@@ -2,6 +2,7 @@ package io.millrace.mirror.control;
 
 import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
+import io.millrace.broker.metadata.image.Formats.Capability;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.mirror.MirrorChanges.Shape;
 import io.millrace.broker.metadata.mirror.MirrorCommands;
@@ -135,6 +136,17 @@ final class TopicSync {
         SourceTopic from = plan.sourceOf(topic);
         if (from == null || !topic.mode().isMirroring() || plan.link().paused()) {
             return;
+        }
+        long erasures = LinkPlan.details(from).getErasures();
+        if (erasures != topic.erasures()) {
+            if (services.metadata().image().has(Capability.TIME_ORDER /*COPIED_ERASURES*/)) {
+                stateChanges.add(new Step<>(
+                        name, MirrorCommands.followErasures(topic, erasures), "repeats the erasures of the source"));
+            } else {
+                problems.put(
+                        name,
+                        "records that the source has erased remain here until this cluster's upgrade is finalized");
+            }
         }
         Shape shape = plan.nextShape(topic, from, settings.get(name));
         if (shape != null) {

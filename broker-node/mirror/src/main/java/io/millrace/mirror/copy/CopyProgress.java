@@ -37,6 +37,11 @@ final class CopyProgress {
     /** The source had no tombstone for a stored record before this time. */
     private long safeMillis;
 
+    /** The source's count of erasures up to which they have been repeated, and the count that the sweep covers. */
+    private long erasures;
+
+    private long sweptErasures;
+
     /** @param name of the local partition, for the log */
     CopyProgress(String name, MirrorProgress stored, MirroredLog.State state, long tombstoneMillis, long nowMillis) {
         this.name = name;
@@ -45,6 +50,8 @@ final class CopyProgress {
         sourceEndMillis = stored.sourceEndMillis();
         caughtUpMillis = stored.caughtUpMillis();
         lostOffsets = stored.lostOffsets();
+        erasures = stored.erasures();
+        sweptErasures = erasures;
         boolean isEmpty = state.logStart() == state.logEnd();
         safeMillis = isEmpty ? nowMillis : caughtUpMillis;
         if (!isEmpty) {
@@ -104,6 +111,34 @@ final class CopyProgress {
         }
     }
 
+    /**
+     * Requires a sweep below {@code end} if the source has erased records. Further erasures wait for the end of that
+     * sweep, because a series of them would otherwise restart it for ever.
+     *
+     * @return whether the count was taken
+     */
+    boolean followErasures(long count, long end) {
+        if (count == erasures || sweptErasures != erasures) {
+            return false;
+        }
+        sweptErasures = count;
+        if (end == 0) {
+            erasures = count;
+        } else {
+            sweep.require(end);
+        }
+        return true;
+    }
+
+    /** Whether a sweep has removed erased records, whose bytes are still on the disks. */
+    boolean needsPurge() {
+        return sweptErasures != erasures && sweep.remainder() == null;
+    }
+
+    void purged() {
+        erasures = sweptErasures;
+    }
+
     /** Notes the log end, and counts the skipped offsets below it as lost. */
     void stored(long logEnd) {
         if (goal != NONE && logEnd >= goal) {
@@ -137,7 +172,8 @@ final class CopyProgress {
 
     MirrorProgress with(String problem, String failure) {
         String shown = problem.isEmpty() ? stall() : problem;
+        boolean needsSweep = sweep.remainder() != null || sweptErasures != erasures;
         return new MirrorProgress(
-                sourceEnd, sourceEndMillis, caughtUpMillis, lostOffsets, sweep.remainder() != null, shown, failure);
+                sourceEnd, sourceEndMillis, caughtUpMillis, lostOffsets, needsSweep, shown, failure, erasures);
     }
 }

@@ -69,8 +69,8 @@ public final class MirrorFetchers implements AutoCloseable {
         this.time = Time.of(time, core.appends().nanos());
         this.metrics = new MirrorMetrics(metrics);
         this.reports = new ProgressReports(core.appends().nanos());
-        this.sweeps =
-                new TombstoneSweeps(core.partitions(), sources, core.appends().nanos());
+        this.sweeps = new TombstoneSweeps(
+                core.partitions(), core.erasures(), sources, core.appends().nanos());
         core.localShards().beforeErasure(this::discardFetches);
     }
 
@@ -113,6 +113,7 @@ public final class MirrorFetchers implements AutoCloseable {
             }
         }
         led = now;
+        now.values().forEach(one -> one.copy().followErasures(one.topic().erasures()));
         assign(now.values().stream().filter(LedPartition::isCopied).toList());
         now.values().stream()
                 .filter(partition -> !partition.isCopied())
@@ -190,6 +191,7 @@ public final class MirrorFetchers implements AutoCloseable {
     @Override
     public void close() {
         synchronized (this) {
+            sweeps.stop();
             tasks.interrupt();
             assign(List.of());
         }

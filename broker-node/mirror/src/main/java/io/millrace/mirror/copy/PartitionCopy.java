@@ -498,6 +498,21 @@ final class PartitionCopy {
         return progress.behindMillis(time.millis());
     }
 
+    /** Takes the source's count of erasures. A response that was sent before an erasure must not be stored after its sweep. */
+    synchronized void followErasures(long count) {
+        if (progress.followErasures(count, writes.end())) {
+            restart();
+        }
+    }
+
+    synchronized boolean needsPurge() {
+        return progress.needsPurge();
+    }
+
+    synchronized void purged() {
+        progress.purged();
+    }
+
     PendingSweep sweep() {
         return progress.sweep();
     }

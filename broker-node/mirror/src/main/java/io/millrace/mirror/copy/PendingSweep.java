@@ -3,7 +3,8 @@ package io.millrace.mirror.copy;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a compacted partition may have missed a tombstone, and how far the sweep that repairs it has come. Thread safe.
+ * Whether a partition may have records that its source has deleted, and how far the sweep that removes them has come.
+ * Thread safe.
  */
 final class PendingSweep {
     private @Nullable Remainder remainder;

@@ -62,6 +62,7 @@ final class ProgressReports {
         return !before.failure().equals(after.failure())
                 || before.problem().isEmpty() != after.problem().isEmpty()
                 || before.needsSweep() != after.needsSweep()
+                || before.erasures() != after.erasures()
                 || before.lostOffsets() != after.lostOffsets()
                 || (before.caughtUpMillis() == 0) != (after.caughtUpMillis() == 0);
     }

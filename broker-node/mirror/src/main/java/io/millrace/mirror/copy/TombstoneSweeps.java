@@ -1,5 +1,7 @@
 package io.millrace.mirror.copy;
 
+import io.millrace.broker.clean.Erasures;
+import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.link.LinkEntry;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Partitions.Place;
@@ -10,22 +12,28 @@ import io.millrace.mirror.source.SourceReader;
 import io.millrace.record.InvalidBatchException;
 import io.millrace.replication.PartitionWatch;
 import io.millrace.replication.clean.Erasure;
+import io.millrace.replication.clean.RecordFilter;
 import io.millrace.replication.read.MirrorStatus;
 import io.millrace.replication.reassignment.Rewrites;
 import io.millrace.replication.state.mode.WriteMode;
+import io.millrace.v1.ErasureProgress;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Removes the records that a source no longer has from compacted partitions that may have missed a tombstone. One thread
- * uses it, and gives each partition a turn of limited length.
+ * Removes the records that a source no longer has, after a partition may have missed a tombstone, or the source has erased
+ * records. After an erasure it also deletes their bytes. One thread uses it, and gives each sweep a turn of limited length.
  */
 final class TombstoneSweeps {
     private static final Logger LOG = LoggerFactory.getLogger(TombstoneSweeps.class);
@@ -33,14 +41,23 @@ final class TombstoneSweeps {
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(15);
 
     private final Partitions partitions;
+    private final Erasures erasures;
     private final Function<LinkEntry, MirrorSource> sources;
     private final LongSupplier nanos;
     private final Map<PartitionCopy, Long> failedNanos = new HashMap<>();
+    private final CountDownLatch stopped = new CountDownLatch(1);
 
-    TombstoneSweeps(Partitions partitions, Function<LinkEntry, MirrorSource> sources, LongSupplier nanos) {
+    TombstoneSweeps(
+            Partitions partitions, Erasures erasures, Function<LinkEntry, MirrorSource> sources, LongSupplier nanos) {
         this.partitions = partitions;
+        this.erasures = erasures;
         this.sources = sources;
         this.nanos = nanos;
+    }
+
+    /** Ends the wait for the replicas of an erasure. Any thread may call it. */
+    void stop() {
+        stopped.countDown();
     }
 
     void run(Collection<LedPartition> led) {
@@ -60,6 +77,59 @@ final class TombstoneSweeps {
                     Thread.currentThread().interrupt();
                 }
             }
+        }
+        led.stream()
+                .filter(one -> one.copy().needsPurge() && one.isCurrent() && !failedNanos.containsKey(one.copy()))
+                .collect(Collectors.groupingBy(one -> one.id().topic()))
+                .values()
+                .forEach(this::purge);
+    }
+
+    /** Ends an erasure in partitions of one topic. A replica that is offline deletes the bytes when it returns. */
+    private void purge(List<LedPartition> swept) {
+        Topic topic = swept.get(0).topic();
+        try {
+            List<LedPartition> finished =
+                    swept.stream().filter(TombstoneSweeps::removeTrimmed).toList();
+            if (!finished.isEmpty()) {
+                List<Integer> numbers =
+                        finished.stream().map(one -> one.id().number()).toList();
+                var unused = erasures.purge(topic, numbers, 0, new UntilStopped());
+                finished.forEach(one -> one.copy().purged());
+            }
+        } catch (FaultException e) {
+            swept.forEach(one -> failedNanos.put(one.copy(), nanos.getAsLong()));
+            LOG.warn(
+                    "Failed to delete erased records of {} from the disks; will retry: {}",
+                    topic.resource(),
+                    e.getMessage());
+        }
+    }
+
+    /** Trimmed records may have been erased too, and cannot be compared. Returns false if the call must be repeated. */
+    private static boolean removeTrimmed(LedPartition partition) {
+        Place place = partition.log().place();
+        MirroredLog.State local = partition.log().state();
+        RecordFilter trimmed = record -> record.offset() < local.logStart();
+        long end = Math.min(local.logStart() + 1, local.logEnd());
+        return Erasure.step(place.shard().batches(), place.id(), trimmed, local.logStart(), end, bytes -> true)
+                                .next()
+                        >= end
+                && Erasure.finish(place.shard(), place.id(), trimmed);
+    }
+
+    private final class UntilStopped implements Erasures.Listener {
+        @Override
+        public void progress(ErasureProgress progress) {}
+
+        @Override
+        public boolean isCancelled() {
+            return stopped.getCount() == 0;
+        }
+
+        @Override
+        public void awaitCancellation(Duration timeout) throws InterruptedException {
+            var unused = stopped.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
         }
     }
 

@@ -71,7 +71,20 @@ final class PromotionCheckTest {
     @Test
     void aPendingSweepBlocks() {
         state.setNeedsSweep(true);
-        assertThat(blocker()).contains("tombstone");
+        assertThat(blocker()).contains("still being compared");
+    }
+
+    @Test
+    void anErasureOfTheSourceBlocksUntilItIsRepeated() {
+        source = Links.source(
+                "orders",
+                Links.SOURCE_ID,
+                1,
+                3,
+                TopicDetails.newBuilder().setReadOnly(true).setErasures(2).build());
+        assertThat(blocker()).contains("has not repeated the erasures");
+        state.setErasures(2);
+        assertThat(blocker()).isEmpty();
     }
 
     @Test

@@ -12,6 +12,7 @@ import io.millrace.replication.state.mirror.MirrorProgress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -215,6 +216,25 @@ class PartitionCopyTest {
         produceHole();
         rig.source.lossPercent = 0;
         assertThat(run().needsSweep()).isTrue();
+    }
+
+    @Test
+    void erasuresDuringASweepGetTheNextOneInsteadOfRestartingIt() {
+        CopyProgress progress = new CopyProgress("p", MirrorProgress.NONE, new MirroredLog.State(0, 0, -1), 1_000, 0);
+        assertThat(progress.followErasures(3, 0)).isTrue();
+        assertThat(progress.with("", "").needsSweep()).as("an empty log").isFalse();
+
+        assertThat(progress.followErasures(4, 10)).isTrue();
+        PendingSweep.Remainder first = Objects.requireNonNull(progress.sweep().remainder());
+        assertThat(progress.followErasures(5, 20)).isFalse();
+        progress.sweep().advance(first, 10);
+        assertThat(progress.needsPurge()).isTrue();
+        assertThat(progress.with("", "").erasures()).isEqualTo(3);
+        progress.purged();
+
+        assertThat(progress.with("", "").erasures()).isEqualTo(4);
+        assertThat(progress.followErasures(5, 20)).isTrue();
+        assertThat(progress.sweep().remainder()).isEqualTo(new PendingSweep.Remainder(0, 20));
     }
 
     @Test

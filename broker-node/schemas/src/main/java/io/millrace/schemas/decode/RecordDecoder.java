@@ -9,6 +9,7 @@ import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.google.common.base.Utf8;
 import com.google.common.collect.EvictingQueue;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.fetch.KeyPattern;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -36,6 +37,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -117,6 +119,31 @@ public final class RecordDecoder {
     public @Nullable Decoded key(byte @Nullable [] key, ValueForm form) {
         Decoded decoded = value(key, form);
         return key != null && key.length == Long.BYTES && decoded != null && decoded.json() == null ? null : decoded;
+    }
+
+    /**
+     * Returns whether a key has the bytes of a pattern, or decodes to it, with or without the names of branches and
+     * messages.
+     *
+     * @param onFailure gets the result if the key begins with a schema ID, but cannot be decoded
+     */
+    public boolean matchesKey(KeyPattern pattern, byte @Nullable [] key, Consumer<Decoded> onFailure) {
+        if (pattern.matchesBytes(key)) {
+            return true;
+        }
+        Decoded decoded = pattern.isText() ? key(key) : null;
+        if (decoded == null) {
+            return false;
+        }
+        if (decoded.json() == null) {
+            onFailure.accept(decoded);
+            return false;
+        }
+        if (pattern.matchesJson(decoded.json())) {
+            return true;
+        }
+        Decoded bare = decoded.hasNames() ? value(key, ValueForm.BARE) : null;
+        return bare != null && bare.json() != null && pattern.matchesJson(bare.json());
     }
 
     public @Nullable Decoded value(byte @Nullable [] data) {

@@ -5,7 +5,6 @@ import io.millrace.broker.admission.HeapPressure;
 import io.millrace.broker.admission.OldGeneration;
 import io.millrace.broker.clean.BackupErasures;
 import io.millrace.broker.clean.Erasures;
-import io.millrace.broker.clean.OwnErasures;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.config.MemoryBudget;
 import io.millrace.broker.config.ThisJvm;
@@ -200,7 +199,6 @@ public record CoreParts(
                 nanos,
                 environment.random());
         ReplicaCheck replicaCheck = new ReplicaCheck(shards::required, nanos);
-        new OwnErasures(shards, view::image, localShards::erasing, nanos).register(role.router());
         Authentication authentication = Authentication.build(host, shared, passwords, tasks);
         NamespaceAdmin namespaces = new NamespaceAdmin(shared, partitions);
         ProducerIds producerIds = new ProducerIds(shared);

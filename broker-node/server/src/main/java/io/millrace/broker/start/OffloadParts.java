@@ -10,9 +10,7 @@ import io.millrace.broker.periodic.PeriodicTasks;
 import io.millrace.broker.periodic.TaskFailures;
 import io.millrace.internal.v1.CountOffloadedResponse;
 import io.millrace.tiered.read.BlockVerification;
-import io.millrace.tiered.read.ClusterOffloads;
 import io.millrace.tiered.read.DiskExcess;
-import io.millrace.tiered.read.ErasedCopies;
 import io.millrace.tiered.read.Evictor;
 import io.millrace.tiered.read.LedOffloads;
 import io.millrace.tiered.read.Recaller;
@@ -23,7 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** The step that lets a broker with an object store offload and recall records, and read, verify and erase them there. */
+/** The step that lets a broker with an object store offload and recall records, and read and verify them there. */
 final class OffloadParts {
     private OffloadParts() {}
 
@@ -36,12 +34,6 @@ final class OffloadParts {
         core.fetches().expectOffloadedRecords();
         BlockVerification verification = new BlockVerification(blocks, buffer.background());
         built.replicaCheck().checkBlocksWith(verification);
-        core.erasures()
-                .backups()
-                .describeWith(new ErasedCopies(
-                        repositories,
-                        () -> host.clusterSettings().retention().backups(),
-                        host.environment().time())::describe);
 
         DiskExcess disks = reportDisk(host, role, core);
         TaskFailures failures = host.scheduler().failures("offloading");
@@ -72,7 +64,7 @@ final class OffloadParts {
     }
 
     /** A broker without an object store still has to know whether the cluster needs one. */
-    static void startWithoutStore(Host host, ClusterRole role, CoreParts built, ClusterOffloads offloads) {
+    static void startWithoutStore(Host host, ClusterRole role, CoreParts built) {
         var unused = reportDisk(host, role, built.core());
         new LedOffloads(
                         role.own().shards()::shards,
@@ -80,10 +72,6 @@ final class OffloadParts {
                         host.topicConfigs(),
                         shard -> "Broker " + host.brokerId() + " has no object-store.url.")
                 .register(role.router().handlers());
-        built.core()
-                .erasures()
-                .backups()
-                .omitWhile(() -> offloads.needForStore(offloads.status()).isEmpty());
     }
 
     private static DiskExcess reportDisk(Host host, ClusterRole role, Core core) {

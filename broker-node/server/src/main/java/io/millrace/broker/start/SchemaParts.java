@@ -1,5 +1,7 @@
 package io.millrace.broker.start;
 
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.clean.OwnErasures;
 import io.millrace.broker.config.Security;
 import io.millrace.broker.config.Settings;
 import io.millrace.broker.core.Core;
@@ -7,13 +9,14 @@ import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.frontend.OpenPort;
 import io.millrace.broker.frontend.ProtocolPorts;
 import io.millrace.broker.http.AllowedHosts;
+import io.millrace.schemas.decode.RegisteredKeys;
 import io.millrace.schemas.registry.NamespaceThreads;
 import io.millrace.schemas.registry.SchemaRegistry;
 import io.millrace.schemas.rest.RegistryApi;
 import java.util.List;
 import java.util.concurrent.Executor;
 
-/** The steps that start the schema registry, and open its port. */
+/** The steps that start the schema registry and the erasures that decode keys with it, and open its port. */
 public final class SchemaParts {
     private static final int REQUEST_THREADS = 12;
     private static final int READ_THREADS = 4;
@@ -21,7 +24,7 @@ public final class SchemaParts {
 
     private SchemaParts() {}
 
-    public static SchemaRegistry start(Host host, CoreParts built) {
+    public static SchemaRegistry start(Host host, ClusterRole role, CoreParts built) {
         Executor readers = host.parts().pool("schema-reads", READ_THREADS);
         SchemaRegistry registry = new SchemaRegistry(
                 built.core(),
@@ -31,6 +34,13 @@ public final class SchemaParts {
                 readers);
         registry.publish(host.metrics());
         built.core().appends().schemas().use(registry::isKnown, registry::catchUp);
+        new OwnErasures(
+                        role.own().shards(),
+                        host.view()::image,
+                        built.core().localShards()::erasing,
+                        (namespace, text) -> new RegisteredKeys(registry.read(Caller.BROKER.in(namespace)), text),
+                        host.nanos())
+                .register(role.router());
         return registry;
     }
 

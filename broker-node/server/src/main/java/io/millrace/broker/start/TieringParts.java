@@ -11,6 +11,7 @@ import io.millrace.tiered.backup.BackupCommands;
 import io.millrace.tiered.backup.BackupCoordinator;
 import io.millrace.tiered.backup.BackupMetrics;
 import io.millrace.tiered.backup.BackupServices;
+import io.millrace.tiered.backup.ErasedCopies;
 import io.millrace.tiered.backup.StoreRegistration;
 import io.millrace.tiered.read.ClusterOffloads;
 import io.millrace.tiered.repository.Repositories;
@@ -39,7 +40,7 @@ public record TieringParts(TieredStorage storage, StoreRegistration registration
         BackupConfig config = host.config().backup();
         ClusterOffloads offloads = new ClusterOffloads(role.router(), host.topicConfigs());
         if (store == null) {
-            OffloadParts.startWithoutStore(host, role, built, offloads);
+            OffloadParts.startWithoutStore(host, role, built);
             // The broker may have had a URL, and other brokers may have one.
             StoreRegistration registration =
                     new StoreRegistration(host.brokerId(), built.core().metadata(), null);
@@ -70,6 +71,7 @@ public record TieringParts(TieredStorage storage, StoreRegistration registration
                 host.environment().random(),
                 host.nanos(),
                 host.environment().time());
+        built.core().erasures().backups().use(new ErasedCopies(services));
         BackupCoordinator coordinator = backups(host, role, services, backupThread, cleanupThread);
         Runnable continueRestores = restores(host, role, built, repositories);
         return new TieringParts(

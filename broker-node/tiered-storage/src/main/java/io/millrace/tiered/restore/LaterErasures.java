@@ -3,6 +3,7 @@ package io.millrace.tiered.restore;
 import com.google.common.collect.Iterables;
 import io.millrace.broker.metadata.backup.ErasedTopics;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats.Capability;
 import io.millrace.broker.metadata.image.Topic;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -45,8 +46,10 @@ record LaterErasures(
     static LaterErasures read(RestorePoint point, ClusterImage own) {
         RestorePoint.Newest found = point.newest();
         RestorePoint newest = found.point();
-        String reason = Objects.requireNonNullElse(
-                found.damage(), "repository " + point.repository().id() + " has no later restore point");
+        String reason = found.damage();
+        if (reason == null && !newest.image().has(Capability.TIME_ORDER /*COPIED_ERASURES*/)) {
+            reason = "the erasures of the release that wrote the repository did not end with a restore point";
+        }
         List<History> histories = new ArrayList<>();
         if (number(newest) > number(point)) {
             histories.add(new History(newest.image(), number(point)));
@@ -61,8 +64,10 @@ record LaterErasures(
                 point,
                 histories,
                 hasExpired(point, newest.image()),
-                "The restore may bring back erased records. Repeat the erasures that ended after " + newest.time()
-                        + ". They may be unknown, because " + reason + ".");
+                reason == null
+                        ? null
+                        : "The restore may bring back erased records. Repeat the erasures that ended after "
+                                + newest.time() + ". They may be unknown, because " + reason + ".");
     }
 
     private static long number(RestorePoint point) {

@@ -25,17 +25,22 @@ public final class Erasure {
      *
      * @param key null: the record is identified by its offset
      * @param offset of the record; -1 if there is a key
+     * @param isText the key also stands for those that a schema decodes to it, which {@link #filter} does not drop
      */
-    public record Target(byte @Nullable [] key, long offset) {
+    public record Target(byte @Nullable [] key, long offset, boolean isText) {
         public static Target key(byte[] key) {
-            return new Target(key, -1);
+            return new Target(key, -1, false);
+        }
+
+        public static Target text(byte[] key) {
+            return new Target(key, -1, true);
         }
 
         public static Target offset(long offset) {
-            return new Target(null, offset);
+            return new Target(null, offset, false);
         }
 
-        private RecordFilter filter() {
+        public RecordFilter filter() {
             byte[] wanted = key;
             if (wanted == null) {
                 return record -> record.offset() == offset;
@@ -61,11 +66,11 @@ public final class Erasure {
      * @return false: they changed meanwhile, and the call must be repeated
      * @throws io.millrace.error.FaultException as {@link #step}
      */
-    public static boolean finish(Shard shard, PartitionId partition, Target target) {
-        return finishBlock(shard, partition, target) && shard.batches().deleteTrimmed(partition);
+    public static boolean finish(Shard shard, PartitionId partition, RecordFilter filter) {
+        return finishBlock(shard, partition, filter) && shard.batches().deleteTrimmed(partition);
     }
 
-    private static boolean finishBlock(Shard shard, PartitionId partition, Target target) {
+    private static boolean finishBlock(Shard shard, PartitionId partition, RecordFilter filter) {
         ExtentRow block = shard.blockIndex().partlyTrimmed(partition).orElse(null);
         if (block == null) {
             return true;
@@ -75,7 +80,7 @@ public final class Erasure {
         }
         // An uploaded block is swept too, because a recall may have brought its trimmed records back.
         long end = block.lastOffset() + 1;
-        return step(shard.batches(), partition, target, block.baseOffset(), end, bytes -> true)
+        return step(shard.batches(), partition, filter, block.baseOffset(), end, bytes -> true)
                         .next()
                 >= end;
     }

@@ -1,13 +1,12 @@
 package io.millrace.broker.queue.admin;
 
-import io.millrace.broker.metadata.image.Formats.Capability;
-import io.millrace.broker.access.QueueCreator;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
+import io.millrace.broker.access.QueueCreator;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.DeadLetterRoute;
+import io.millrace.broker.metadata.image.Formats.Capability;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueEntry.Settings;
 import io.millrace.broker.metadata.image.QueuePolicy;
@@ -111,7 +110,7 @@ public record QueueAdmin(
 
     /** Returns what a new queue stores about its creator. */
     QueueCreator creator(Caller caller, String topicName) {
-        if (!metadata.image().has(Capability.TIME_ORDER/*QUEUE_CREATORS*/)) {
+        if (!metadata.image().has(Capability.TIME_ORDER /*QUEUE_CREATORS*/)) {
             return QueueCreator.UNKNOWN;
         }
         return caller.may(Operation.WRITE, Resource.topic(topicName)) ? QueueCreator.WRITER : QueueCreator.READER;
@@ -122,7 +121,8 @@ public record QueueAdmin(
         checkNew(caller, name, topicName, settings);
         Topic topic = partitions.topic(caller, topicName);
         checkShare(topic);
-        QueueEntry queue = new QueueEntry(newId(), name, QueueEntry.State.CREATING, fromStart, settings).withCreator(creator(caller, topicName));
+        QueueEntry queue = new QueueEntry(newId(), name, QueueEntry.State.CREATING, fromStart, settings)
+                .withCreator(creator(caller, topicName));
         add(topic, queue, deadlineNanos);
         return get(Caller.BROKER.in(caller.namespace()), name);
     }

@@ -45,7 +45,8 @@ public record QueueDeclares(Topics topics, QueueAdmin admin, SharedChanges chang
     private CompletableFuture<Named> create(Caller caller, Topics.Request wanted, String name, Settings settings) {
         admin.checkNew(caller, name, wanted.name(), settings);
         NewTopic topic = topics.checked(caller, wanted).forQueue();
-        QueueEntry queue = new QueueEntry(admin.newId(), name, QueueEntry.State.LIVE, true, settings).withCreator(admin.creator(caller, wanted.name()));
+        QueueEntry queue = new QueueEntry(admin.newId(), name, QueueEntry.State.LIVE, true, settings)
+                .withCreator(admin.creator(caller, wanted.name()));
         return changes.declare(topic, queue).thenApply(done -> declared(topic, queue));
     }
 

@@ -42,13 +42,9 @@ public record EraseCalls(Erasures erasures, Partitions partitions, Errors errors
     private ErasureReceipt erase(EraseRecordsRequest request, Telling telling) {
         Topic topic = partitions.topic(Callers.current(), request.getTopic());
         return switch (request.getTargetCase()) {
-            case KEY ->
-                erasures.run(
-                        Callers.current(),
-                        topic,
-                        partitions.numbers(topic, List.of()),
-                        Target.key(request.getKey().toByteArray()),
-                        telling);
+            case KEY -> eraseKey(topic, Target.key(request.getKey().toByteArray()), telling);
+            case TEXT_KEY ->
+                eraseKey(topic, Target.text(request.getTextKeyBytes().toByteArray()), telling);
             case RECORD -> {
                 int number = request.getRecord().getPartition();
                 Partitions.shardOf(topic, number); // throws if there is no such partition
@@ -62,6 +58,10 @@ public record EraseCalls(Erasures erasures, Partitions partitions, Errors errors
             case TARGET_NOT_SET ->
                 throw Faults.invalid(topic.resource(), "The request must specify a key or a record to erase.");
         };
+    }
+
+    private ErasureReceipt eraseKey(Topic topic, Target target, Telling telling) {
+        return erasures.run(Callers.current(), topic, partitions.numbers(topic, List.of()), target, telling);
     }
 
     /** Sends the progress to the client. */

@@ -106,12 +106,7 @@ public final class SearchFilter {
     }
 
     private boolean mayEqual(byte @Nullable [] bytes, KeyPattern key) {
-        if (key.matchesBytes(bytes)) {
-            return true;
-        }
-        Decoded decoded = key.isText() ? decoder.key(bytes) : null;
-        byte[] json = json(decoded);
-        return json == null ? noteProblem(decoded) : key.matchesJson(json) || matchesBare(key, bare(decoded, bytes));
+        return decoder.matchesKey(key, bytes, failed -> parseProblem = failed.problem()) || parseProblem != null;
     }
 
     private boolean mayContain(RecordContent record, TextPattern text) {
@@ -159,10 +154,6 @@ public final class SearchFilter {
             }
         }
         return mayMatch;
-    }
-
-    private static boolean matchesBare(KeyPattern key, byte @Nullable [] bare) {
-        return bare != null && key.matchesJson(bare);
     }
 
     /** Returns the JSON without the names of branches and messages, or null if it has none. A filter may match either. */

@@ -1,7 +1,5 @@
 package io.millrace.broker.metadata.image;
 
-import io.millrace.broker.metadata.policy.PolicyKey;
-import io.millrace.broker.name.QualifiedName;
 import org.jspecify.annotations.Nullable;
 
 /**

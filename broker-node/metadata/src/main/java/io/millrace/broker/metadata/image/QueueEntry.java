@@ -1,8 +1,8 @@
 package io.millrace.broker.metadata.image;
 
-import io.millrace.broker.access.QueueCreator;
 import com.google.common.collect.Interner;
 import com.google.common.collect.Interners;
+import io.millrace.broker.access.QueueCreator;
 import java.util.UUID;
 
 /**

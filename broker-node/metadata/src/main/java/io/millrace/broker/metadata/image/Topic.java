@@ -60,6 +60,8 @@ public record Topic(
         FORMER_ID("former-id:"),
         /** Precedes the name of another cluster's link that has read the topic. */
         READ_BY("read-by:"),
+        /** Precedes the count of the topic's erasures. A mirror has that of its source. */
+        ERASURES("erasures:"),
         /** Precedes the name of the draining queue with which the topic is deleted. */
         ENDS_WITH("ends-with:"),
         /** The topic was deleted with its only queue. Only earlier releases read this flag. */
@@ -246,7 +248,8 @@ public record Topic(
     /** Returns the topic with more partitions, which shards have to create. */
     Topic growing(List<Partition> next) {
         Stream<String> kept = features.stream()
-                .filter(name -> name.startsWith(Feature.FORMER_ID.stored) || name.startsWith(Feature.READ_BY.stored));
+                .filter(name -> Stream.of(Feature.FORMER_ID, Feature.READ_BY, Feature.ERASURES)
+                        .anyMatch(prefix -> name.startsWith(prefix.stored)));
         return copy().partitions(next)
                 .features(Stream.concat(kept, Stream.of(Feature.GROWING.stored)).toList())
                 .build();
@@ -282,6 +285,18 @@ public record Topic(
 
     public Topic withReadingLink(String link) {
         return copy().features(featuresWith(Feature.READ_BY.stored + link)).build();
+    }
+
+    /** Returns a number that changes whenever records have been erased from the topic, or from its source. */
+    public long erasures() {
+        return valuesOf(Feature.ERASURES).mapToLong(Long::parseLong).findAny().orElse(0);
+    }
+
+    public Topic withErasures(long count) {
+        Stream<String> others = features.stream().filter(name -> !name.startsWith(Feature.ERASURES.stored));
+        return copy().features(Stream.concat(others, Stream.of(Feature.ERASURES.stored + count))
+                        .toList())
+                .build();
     }
 
     private Stream<String> valuesOf(Feature prefix) {

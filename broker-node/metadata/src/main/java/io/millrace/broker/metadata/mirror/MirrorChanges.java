@@ -196,6 +196,19 @@ public final class MirrorChanges {
         return topic.withPartitions(partitions);
     }
 
+    /** Counts an erasure, unless the topic has the count of its source. A repetition costs its mirrors another sweep. */
+    static Outcome countErasure(ClusterImage image, UUID id) {
+        Topic topic = live(image, id);
+        return topic == null || topic.mode().isMirrored()
+                ? new Outcome.Unchanged()
+                : with(image, topic.withErasures(topic.erasures() + 1));
+    }
+
+    static Outcome followErasures(ClusterImage image, UUID id, long count) {
+        Topic topic = live(image, id);
+        return topic == null || !topic.mode().isMirroring() ? fenced(id) : with(image, topic.withErasures(count));
+    }
+
     /** Stops the copy of a topic. An empty reason continues it. */
     static Outcome fail(ClusterImage image, UUID id, String reason) {
         Topic topic = live(image, id);

@@ -70,6 +70,14 @@ public final class MirrorCommands {
         return on(topic.id()).setAddReadingLink(name).build();
     }
 
+    public static MirrorCommand countErasure(Topic topic) {
+        return on(topic.id()).setCountErasure(true).build();
+    }
+
+    public static MirrorCommand followErasures(Topic topic, long count) {
+        return on(topic.id()).setFollowErasures(count).build();
+    }
+
     private static MirrorCommand.Builder on(UUID topic) {
         return MirrorCommand.newBuilder().setTopicId(IdBytes.of(topic));
     }
@@ -106,6 +114,8 @@ public final class MirrorCommands {
                         image, topic(command), command.getPromote().getFailover());
             case SET_READ_ONLY -> MirrorChanges.setReadOnly(image, topic(command), command.getSetReadOnly());
             case ADD_READING_LINK -> ReadingLinks.add(image, topic(command), command.getAddReadingLink());
+            case COUNT_ERASURE -> MirrorChanges.countErasure(image, topic(command));
+            case FOLLOW_ERASURES -> MirrorChanges.followErasures(image, topic(command), command.getFollowErasures());
             case COMMAND_NOT_SET -> throw new IllegalArgumentException("the entry has no command");
         };
     }

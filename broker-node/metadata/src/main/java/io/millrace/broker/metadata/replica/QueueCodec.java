@@ -19,8 +19,7 @@ public final class QueueCodec {
         if (queue.creator() != QueueCreator.UNKNOWN) {
             row.setCreatorWrites(queue.creator() == QueueCreator.WRITER);
         }
-        return row
-                .setId(IdBytes.of(queue.id()))
+        return row.setId(IdBytes.of(queue.id()))
                 .setName(queue.name())
                 .setState(
                         switch (queue.state()) {
@@ -92,6 +91,8 @@ public final class QueueCodec {
                 new ShareRules(
                         row.getMaxLeases(), row.getReadsUncommitted(), row.getStartMillis(), row.getRefusesRenewals()),
                 row.getFormerName(),
-                !row.hasCreatorWrites() ? QueueCreator.UNKNOWN : row.getCreatorWrites() ? QueueCreator.WRITER : QueueCreator.READER);
+                !row.hasCreatorWrites()
+                        ? QueueCreator.UNKNOWN
+                        : row.getCreatorWrites() ? QueueCreator.WRITER : QueueCreator.READER);
     }
 }

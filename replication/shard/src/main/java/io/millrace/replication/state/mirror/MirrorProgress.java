@@ -8,9 +8,10 @@ import io.millrace.internal.v1.MirrorRow.Progress;
  * @param sourceEnd the source's log end at {@code sourceEndMillis}; -1: it has not reported one yet
  * @param caughtUpMillis when the partition last had all records of its source
  * @param lostOffsets how many offsets the source deleted before they were copied
- * @param needsSweep the copy may have missed a tombstone
+ * @param needsSweep the copy may have records that the source has deleted or erased
  * @param problem why the copy is interrupted; empty: it is not
  * @param failure why the copy has stopped permanently; empty: it has not
+ * @param erasures the source's count of erasures, up to which the partition has repeated them
  */
 public record MirrorProgress(
         long sourceEnd,
@@ -19,7 +20,8 @@ public record MirrorProgress(
         long lostOffsets,
         boolean needsSweep,
         String problem,
-        String failure) {
+        String failure,
+        long erasures) {
     /** Longer texts are truncated. */
     public static final int MAX_TEXT_CHARS = 1_000;
 
@@ -28,6 +30,18 @@ public record MirrorProgress(
     public MirrorProgress {
         problem = truncated(problem);
         failure = truncated(failure);
+    }
+
+    /** Creates the progress of a partition that has repeated no erasure. */
+    public MirrorProgress(
+            long sourceEnd,
+            long sourceEndMillis,
+            long caughtUpMillis,
+            long lostOffsets,
+            boolean needsSweep,
+            String problem,
+            String failure) {
+        this(sourceEnd, sourceEndMillis, caughtUpMillis, lostOffsets, needsSweep, problem, failure, 0);
     }
 
     private static String truncated(String text) {
@@ -42,7 +56,8 @@ public record MirrorProgress(
                 in.getLostOffsets(),
                 in.getNeedsSweep(),
                 in.getProblem(),
-                in.getFailure());
+                in.getFailure(),
+                in.getErasures());
     }
 
     public Progress toMessage() {
@@ -52,7 +67,8 @@ public record MirrorProgress(
                 .setLostOffsets(lostOffsets)
                 .setNeedsSweep(needsSweep)
                 .setProblem(problem)
-                .setFailure(failure);
+                .setFailure(failure)
+                .setErasures(erasures);
         return (sourceEnd < 0 ? out : out.setSourceEnd(sourceEnd)).build();
     }
 }

@@ -1,8 +1,10 @@
-package io.millrace.tiered.read;
+package io.millrace.tiered.backup;
 
+import io.millrace.broker.clean.BackupErasures;
 import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.error.Fault;
+import io.millrace.internal.v1.ManageBackupRequest.Action;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.DeletedObjects;
 import io.millrace.objects.store.ObjectStoreException;
@@ -15,14 +17,34 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Finds out how long the object store keeps a record that is erased now. Thread safe; blocks.
- *
- * @param retention of restore points
+ * Takes the restore point that ends an erasure, and finds out how long the object store keeps the erased records. Thread
+ * safe; blocks.
  */
-public record ErasedCopies(Repositories repositories, Supplier<Duration> retention, InstantSource clock) {
+public final class ErasedCopies implements BackupErasures.Store {
     /** Three cleanups select the packs, confirm that they were replaced, and delete them. */
     private static final Duration MAX_CLEANUPS = Duration.ofHours(3);
 
+    private final Repositories repositories;
+    private final BackupCommands commands;
+    private final Supplier<Duration> retention;
+    private final InstantSource clock;
+
+    public ErasedCopies(BackupServices services) {
+        this.repositories = services.repositories();
+        this.commands = new BackupCommands(services);
+        this.retention = services.retention();
+        this.clock = services.clock();
+    }
+
+    /** Erasures wait for each other here, so that those which end during one backup share the next. */
+    @Override
+    public synchronized void backUpAfter(long number) {
+        if (commands.status().getNewest().getNumber() <= number) {
+            var unused = commands.run(Action.CREATE);
+        }
+    }
+
+    @Override
     public ErasedBackups describe() {
         ClusterImage image = repositories.image().get();
         BackupState state = image.backups();
