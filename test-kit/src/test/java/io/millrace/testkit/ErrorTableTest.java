@@ -406,10 +406,15 @@ class ErrorTableTest {
                         "group/nobody",
                         () -> commit("nobody", 0, 1, 1, "")),
                 new Row(
-                        "commit what nobody has claimed, for 4 seconds",
+                        "commit on a topic that the group does not read, for 4 seconds",
                         ErrorCode.POSITION_NOT_READY,
                         "topic/" + flights + "/1",
-                        () -> impatient.positions().commit(idle, Map.of(at(1), Positions.Commit.at(1, 1)))),
+                        () -> {
+                            String forgetful = idle + "-forgetful";
+                            claim(forgetful, flights, 0);
+                            client.groups().deleteOffsets(forgetful, flights);
+                            impatient.positions().commit(forgetful, Map.of(at(1), Positions.Commit.at(1, 1)));
+                        }),
                 new Row(
                         "commit behind the end",
                         ErrorCode.INVALID_POSITION,

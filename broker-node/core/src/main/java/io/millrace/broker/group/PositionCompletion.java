@@ -10,6 +10,7 @@ import io.millrace.broker.group.HomeGroups.HomeGroup;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.PositionOrder;
+import io.millrace.broker.metadata.routing.PositionStanding;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
@@ -17,6 +18,7 @@ import io.millrace.protocol.Faults;
 import io.millrace.replication.state.Group;
 import io.millrace.replication.state.Subscription;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -26,6 +28,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,6 +56,9 @@ public final class PositionCompletion {
 
     /** The metadata of the last run. */
     private ClusterImage seen = ClusterImage.EMPTY;
+
+    /** The topics that have grown, and whose groups were not checked yet. */
+    private final Set<UUID> growing = new HashSet<>();
 
     private record Reading(UUID group, UUID topic) {}
 
@@ -116,10 +122,11 @@ public final class PositionCompletion {
     /** Completes the groups that are due, and those of topics that have grown. Blocks. */
     public void run() {
         ClusterImage image = groups.partitions().image();
-        if (image.version() != seen.version() && hasGrown(seen, image)) {
+        noteGrowth(image);
+        // Added partitions are in the metadata before their shards have them.
+        if (growing.removeIf(id -> !isPending(image.topic(id)))) {
             findIncomplete();
         }
-        seen = image;
         for (QualifiedName name : List.copyOf(due.keySet())) {
             try {
                 HomeGroup group = groups.get(name);
@@ -133,15 +140,21 @@ public final class PositionCompletion {
         }
     }
 
-    private static boolean hasGrown(ClusterImage before, ClusterImage now) {
-        return now.topics().differingFrom(before.topics()).stream()
-                .map(now::topic)
-                .filter(Objects::nonNull)
-                .anyMatch(topic -> {
-                    Topic earlier = before.topic(topic.id());
-                    return earlier != null
-                            && earlier.partitions().size() < topic.partitions().size();
-                });
+    private void noteGrowth(ClusterImage image) {
+        for (UUID id : image.topics().differingFrom(seen.topics())) {
+            Topic earlier = seen.topic(id);
+            Topic now = image.topic(id);
+            if (earlier != null
+                    && now != null
+                    && earlier.partitions().size() < now.partitions().size()) {
+                growing.add(id);
+            }
+        }
+        seen = image;
+    }
+
+    private static boolean isPending(@Nullable Topic topic) {
+        return topic != null && topic.isPending();
     }
 
     private void findIncomplete() {
@@ -159,7 +172,11 @@ public final class PositionCompletion {
         Set<UUID> topics = Objects.requireNonNullElse(due.remove(group.name()), Set.of());
         if (group.isLive()) {
             PositionSurvey.Found found = positions.survey(List.of(group.id())).next(deadlineNanos);
-            var unused = positions.carryOut(group.id(), orders(group, found, topics), deadlineNanos);
+            List<PositionStanding> made = positions.carryOut(group.id(), orders(group, found, topics), deadlineNanos);
+            if (!found.silent().isEmpty() || made.stream().anyMatch(one -> one.fault() != null)) {
+                // The next assignment or commit tries again.
+                topics.forEach(topic -> noted.invalidate(new Reading(group.id(), topic)));
+            }
         }
     }
 
