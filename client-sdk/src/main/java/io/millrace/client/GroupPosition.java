@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param leaderEpoch the leader epoch of the record before the position, or -1 if unknown
  * @param committedAt the time of the commit, or null if there was none
  * @param logEnd the end of the partition for this group, without open transactions and unread trailing markers
+ * @param skipped how many offsets between the position and the log end were skipped after a recovery, a restore or a failover
  */
 public record GroupPosition(
         TopicPartition topicPartition,
@@ -21,7 +22,8 @@ public record GroupPosition(
         String metadata,
         @Nullable Instant committedAt,
         long logStart,
-        long logEnd) {
+        long logEnd,
+        long skipped) {
 
     /** How the offset was set. */
     public enum Origin {
@@ -32,10 +34,10 @@ public record GroupPosition(
         MIRRORED
     }
 
-    /** Returns the lag in offsets, which is never negative, or empty if there is no committed offset. */
+    /** Returns the lag in offsets, without skipped ones, which is never negative, or empty if there is no committed offset. */
     public OptionalLong lag() {
         return position < 0
                 ? OptionalLong.empty()
-                : OptionalLong.of(Math.max(0, logEnd - Math.max(position, logStart)));
+                : OptionalLong.of(Math.max(0, logEnd - Math.max(position, logStart) - skipped));
     }
 }

@@ -321,7 +321,8 @@ public final class Positions {
                 result.getMetadata(),
                 result.getCommittedAtMicros() == 0 ? null : instant(result.getCommittedAtMicros()),
                 result.getLogStart(),
-                result.getLogEnd());
+                result.getLogEnd(),
+                result.getSkipped());
     }
 
     private static Instant instant(long micros) {

@@ -23,6 +23,7 @@ import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Position;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.Subscription.Start;
+import io.millrace.replication.state.row.OffsetGaps;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -62,7 +63,12 @@ public record Positions(
      * @param committedAtMicros date at which the position was committed or set
      */
     public record Standing(
-            int partition, Position position, long offset, PartitionStatus status, long committedAtMicros) {}
+            int partition,
+            Position position,
+            long offset,
+            PartitionStatus status,
+            OffsetGaps gaps,
+            long committedAtMicros) {}
 
     /**
      * Claims partitions. Members claim under the epochs that their coordinator assigned. Other callers claim under the
@@ -236,6 +242,7 @@ public record Positions(
                                         position,
                                         LedPositions.next(place, position),
                                         place.status(),
+                                        place.shard().gaps(place.id()),
                                         place.shard().time().date(position.changedAtMicros()))));
             } catch (FaultException e) {
                 answers.add(new Answer.Failed<>(e.fault()));

@@ -211,6 +211,9 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
                     .setMetadata(position.metadata())
                     .setCommittedAtMicros(value.value().committedAtMicros())
                     .setLogStart(status.logStart())
+                    .setSkipped(value.value()
+                            .gaps()
+                            .skipped(Math.max(value.value().offset(), status.logStart()), status.backlogEnd()))
                     .setLogEnd(
                             Math.max(status.backlogEnd(), Math.min(value.value().offset(), status.logEnd())))
                     .build();
