@@ -344,6 +344,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
                     .setLogStart(bounds.logStart())
                     .setLogEnd(bounds.logEnd())
                     .setRecords(bounds.records())
+                    .setHasMarkers(bounds.hasMarkers())
                     .setBytes(bounds.bytes())
                     .setOffloadedBytes(bounds.offloadedBytes())
                     .setRetention(retention(topic, bounds.retention()));

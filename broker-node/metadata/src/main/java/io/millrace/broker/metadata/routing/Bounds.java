@@ -6,12 +6,14 @@ import io.millrace.replication.RetentionOutlook;
  * The offsets and sizes of a partition, and when its oldest records expire.
  *
  * @param offloadedBytes the part of the bytes that is only in the object store
+ * @param hasMarkers whether the records may include transaction markers and aborted records
  */
 public record Bounds(
         int partition,
         long logStart,
         long logEnd,
         long records,
+        boolean hasMarkers,
         long bytes,
         long offloadedBytes,
         RetentionOutlook retention) {}

@@ -112,6 +112,7 @@ record BoundsCalls(Partitions partitions, Router router) {
                 wire.getLogStart(),
                 wire.getLogEnd(),
                 wire.getRecords(),
+                wire.getHasMarkers(),
                 wire.getBytes(),
                 wire.getOffloadedBytes(),
                 new RetentionOutlook(wire.getOldestMillis(), wire.getExpiresMillis(), pins));
@@ -135,6 +136,7 @@ record BoundsCalls(Partitions partitions, Router router) {
                     .setExpiredReadable(Math.max(0, first - status.logStart()))
                     .setLogEnd(status.logEnd())
                     .setRecords(status.records())
+                    .setHasMarkers(status.markersEnd() > status.logStart())
                     .setBytes(status.bytes())
                     .setOffloadedBytes(Math.min(status.bytes(), led.blockIndex().offloadedBytes(status.handle())))
                     .setOldestMillis(retention.oldestMillis())

@@ -82,7 +82,7 @@ function partitionsTab(name, signal) {
             cell: ({ partition }) => link(['topic', name, 'records'], `Partition ${partition}`, { more: 'on', partition }),
             style: 'title',
           },
-          numeric('Records', (row) => row.records),
+          numeric(countLabel(partitions), (row) => row.records),
           numeric('Size', (row) => row.bytes, bytes),
           numeric('Leader', (row) => row.leader, leaderLink),
           numeric('Shard', (row) => row.shard, count, 'minor'),
@@ -122,13 +122,19 @@ const settingsView = (topic) => html`
     ['Colocated with', commas(topic.colocated.map((other) => link(['topic', other])))],
   ])}`;
 
+/**
+ * Transaction markers and aborted records are counted too, so such a count is one of offsets.
+ * @param {Api.PartitionDescription[]} partitions
+ */
+const countLabel = (partitions) => (partitions.some((partition) => partition.hasMarkers) ? 'Offsets' : 'Records');
+
 /** @type {(topic: Api.TopicDescription, metrics: import('../api/cluster.js').Metrics) => Content} */
 function topicFigures(topic, metrics) {
   const total = (/** @type {'records' | 'bytes'} */ field) =>
     topic.partitionCount > MAX_SUMMED ? metrics.last(`topic.${field}`, topic.name) : sum(topic.partitions, (partition) => partition[field]);
   const offloaded = topic.partitionCount > MAX_SUMMED ? 0 : sum(topic.partitions, (partition) => partition.offloadedBytes);
   return figures([
-    ['Records', count(total('records'))],
+    [countLabel(topic.partitions), count(total('records'))],
     ['Size', offloaded > 0 ? `${bytes(total('bytes'))} (${bytes(offloaded)} offloaded)` : bytes(total('bytes'))],
     ['Records in', rate(metrics.last(APPEND_RATE, topic.name))],
     ['Partitions', count(topic.partitionCount)],
