@@ -151,7 +151,7 @@ public record Erasures(
      */
     private void notifyLinks(Topic topic, List<String> problems) {
         ClusterImage image = metadata.image();
-        if (image.has(Capability.TIME_ORDER /*COPIED_ERASURES*/)) {
+        if (image.has(Capability.COPIED_ERASURES)) {
             Fault fault = metadata.topics()
                     .changeMirrors(List.of(MirrorCommands.countErasure(topic)))
                     .get(0)

@@ -139,7 +139,7 @@ final class TopicSync {
         }
         long erasures = LinkPlan.details(from).getErasures();
         if (erasures != topic.erasures()) {
-            if (services.metadata().image().has(Capability.TIME_ORDER /*COPIED_ERASURES*/)) {
+            if (services.metadata().image().has(Capability.COPIED_ERASURES)) {
                 stateChanges.add(new Step<>(
                         name, MirrorCommands.followErasures(topic, erasures), "repeats the erasures of the source"));
             } else {

@@ -184,7 +184,7 @@ public final class QueueCopy {
         if (fault != null) {
             throw fault.asException();
         }
-        boolean storesCreator = admin.metadata().image().has(Capability.TIME_ORDER /*QUEUE_CREATORS*/);
+        boolean storesCreator = admin.metadata().image().has(Capability.QUEUE_CREATORS);
         return queue.withState(QueueEntry.State.LIVE)
                 .withCreator(storesCreator ? queue.creator() : QueueCreator.UNKNOWN);
     }

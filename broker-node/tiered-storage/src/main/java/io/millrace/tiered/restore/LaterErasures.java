@@ -47,7 +47,7 @@ record LaterErasures(
         RestorePoint.Newest found = point.newest();
         RestorePoint newest = found.point();
         String reason = found.damage();
-        if (reason == null && !newest.image().has(Capability.TIME_ORDER /*COPIED_ERASURES*/)) {
+        if (reason == null && !newest.image().has(Capability.COPIED_ERASURES)) {
             reason = "the erasures of the release that wrote the repository did not end with a restore point";
         }
         List<History> histories = new ArrayList<>();

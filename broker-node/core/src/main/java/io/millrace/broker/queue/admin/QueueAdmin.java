@@ -110,7 +110,7 @@ public record QueueAdmin(
 
     /** Returns what a new queue stores about its creator. */
     QueueCreator creator(Caller caller, String topicName) {
-        if (!metadata.image().has(Capability.TIME_ORDER /*QUEUE_CREATORS*/)) {
+        if (!metadata.image().has(Capability.QUEUE_CREATORS)) {
             return QueueCreator.UNKNOWN;
         }
         return caller.may(Operation.WRITE, Resource.topic(topicName)) ? QueueCreator.WRITER : QueueCreator.READER;

@@ -38,6 +38,12 @@ public final class Formats {
         /** The commands of a restore and of a failover make partitions skip offsets. */
         OFFSET_GAPS(5),
 
+        /** A topic counts its erasures, and each partition of a mirror stores up to which count it has repeated them. */
+        COPIED_ERASURES(5),
+
+        /** A work queue stores whether its creator was allowed to write to its topic. */
+        QUEUE_CREATORS(5),
+
         /** The metadata commands that release 0.2 added, for users, namespaces, exchanges and declared queues. */
         COMMANDS_OF_0_2(2),
 
