@@ -23,6 +23,11 @@ done
     seq 1000 | kcat -P -b 127.0.0.1:27075 -t orders -X enable.idempotence=true
     kcat -b 127.0.0.1:27075 -G shipping -o beginning -c 1000 -q orders
     "$millrace" consume orders --from start --max 1000 --group billing
+    # This exceeds the memory for the newest records, so the replays read from disk.
+    "$millrace" topic create history --partitions 1
+    head -c 75000000 /dev/zero | base64 -w 1000 | "$millrace" produce history - --format lines
+    "$millrace" consume history --from start --max 50000
+    kcat -C -b 127.0.0.1:27075 -t history -c 50000 -q
     "$millrace" topic list
     "$millrace" group list
     curl -fs --noproxy '*' http://127.0.0.1:27071/metrics
