@@ -3,7 +3,7 @@ package io.millrace.storage.file;
 /**
  * Decides when a repeated read may fill the page cache. That costs up to twice as much as a direct read, because the
  * kernel has to find new memory. So it is paid from a budget, to which each direct read adds a little, and each read from
- * the cache what it has saved. A replay is then hardly slower than the one before it, and several readers of one range
+ * the cache twice as much. A replay is then hardly slower than the one before it, and several readers of one range
  * soon share the cache. On a slow disk the budget does not apply, since the wait for the disk hides that cost. Thread safe.
  */
 final class CacheBudget {
@@ -12,7 +12,7 @@ final class CacheBudget {
 
     private static final long MAX_BYTES = 4 * RUN_BYTES;
     private static final int DIRECT_BYTES_PER_FILLED_BYTE = 8;
-    private static final int CACHED_BYTES_PER_FILLED_BYTE = 2;
+    private static final int CACHED_BYTES_PER_FILLED_BYTE = 4;
 
     /** This is 250 MB/s. */
     private static final long SLOW_NANOS_PER_BYTE = 4;

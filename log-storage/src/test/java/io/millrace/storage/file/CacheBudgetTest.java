@@ -36,7 +36,7 @@ class CacheBudgetTest {
     @Test
     void noReplayIsNoticeablySlowerThanTheOneBeforeAndTheLastIsCached() {
         double before = DIRECT;
-        for (int replay = 0; replay < 6; replay++) {
+        for (int replay = 0; replay < 8; replay++) {
             double cost = IntStream.range(0, READS)
                             .mapToDouble(number -> read(number, DIRECT))
                             .sum()
