@@ -135,6 +135,8 @@ final class PendingFetchTest extends FetchFixture {
             assertThat(nextOffset(third)).isEqualTo(3);
 
             assertThat(nextOffset(read(3, buffers))).isEqualTo(4);
+            assertThat(storage).as("the next read ahead follows the response").isEmpty();
+            run(loop);
             run(storage);
             assertThat(nextOffset(read(4, buffers))).isEqualTo(5);
         }
