@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param position the next offset to read, or -1 if the group has none
  * @param leaderEpoch the leader epoch of the record before the position, or -1 if unknown
  * @param committedAt the time of the commit, or null if there was none
- * @param logEnd the end of the partition for this group, without open transactions and unread trailing markers
+ * @param logEnd the offset after the last record that the group has not read, or else its position
  * @param skipped how many offsets between the position and the log end were skipped after a recovery, a restore or a failover
  */
 public record GroupPosition(

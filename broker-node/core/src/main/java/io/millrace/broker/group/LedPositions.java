@@ -198,7 +198,7 @@ public record LedPositions(Partitions partitions, LongSupplier nanos) {
         return reads(place.shard()).offset(place.status(), position);
     }
 
-    private static PositionReads reads(Shard shard) {
+    static PositionReads reads(Shard shard) {
         return new PositionReads(shard.groups(), shard.stored());
     }
 

@@ -17,13 +17,13 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.protocol.Faults;
+import io.millrace.replication.GroupStanding;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.state.CommandOutcome;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Position;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.Subscription.Start;
-import io.millrace.replication.state.row.OffsetGaps;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -59,16 +59,9 @@ public record Positions(
     /**
      * The current position of a group, and the partition's bounds.
      *
-     * @param offset where the group's next reader begins
      * @param committedAtMicros date at which the position was committed or set
      */
-    public record Standing(
-            int partition,
-            Position position,
-            long offset,
-            PartitionStatus status,
-            OffsetGaps gaps,
-            long committedAtMicros) {}
+    public record Standing(int partition, GroupStanding group, long committedAtMicros) {}
 
     /**
      * Claims partitions. Members claim under the epochs that their coordinator assigned. Other callers claim under the
@@ -239,10 +232,7 @@ public record Positions(
                                         "Group " + groupName + " has no committed offset for this partition yet."))
                                 : new Answer.Value<>(new Standing(
                                         number,
-                                        position,
-                                        LedPositions.next(place, position),
-                                        place.status(),
-                                        place.shard().gaps(place.id()),
+                                        LedPositions.reads(place.shard()).standing(place.id(), position),
                                         place.shard().time().date(position.changedAtMicros()))));
             } catch (FaultException e) {
                 answers.add(new Answer.Failed<>(e.fault()));

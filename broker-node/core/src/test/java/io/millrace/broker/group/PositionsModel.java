@@ -392,5 +392,12 @@ final class PositionsModel {
         assertThat(standing.lag().blockedAt() >= 0)
                 .isEqualTo(unread > 0 && log.readable(position).isEmpty());
         checkLoss(group, log, standing.isOutOfRange());
+        var stored = broker.groups
+                .positions()
+                .look(Caller.BROKER, group.name, TOPIC, List.of(log.id.number()), broker.deadline);
+        if (stored.get(0) instanceof Positions.Answer.Value<Positions.Standing> one) {
+            assertThat(one.value().group().lagRecords())
+                    .isEqualTo(standing.lag().records());
+        }
     }
 }

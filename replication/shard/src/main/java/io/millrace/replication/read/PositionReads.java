@@ -135,13 +135,20 @@ public final class PositionReads {
         long offset = offset(rows, stored, position);
         long next = Math.max(offset, status.logStart());
         if (!presence.hasRecords(rows, stored, next, stored.logEnd())) {
-            return new GroupStanding(status, position, offset, 0, false, -1);
+            return new GroupStanding(status, position, offset, Math.min(next, stored.logEnd()), 0, false, -1);
         }
         long lag = Math.min(OffsetGaps.of(rows, stored).count(next, stored.recordsEnd()), status.records());
         boolean isBlocked =
                 stored.hasOpenRecords() && !presence.hasRecords(rows, stored, next, status.lastStableOffset());
         ExtentRow extent = ExtentRows.locate(rows, stored.handle(), next);
-        return new GroupStanding(status, position, offset, lag, isBlocked, extent == null ? -1 : stored(extent, next));
+        return new GroupStanding(
+                status,
+                position,
+                offset,
+                stored.recordsEnd(),
+                lag,
+                isBlocked,
+                extent == null ? -1 : stored(extent, next));
     }
 
     /**

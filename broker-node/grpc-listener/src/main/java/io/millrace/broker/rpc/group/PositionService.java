@@ -19,7 +19,7 @@ import io.millrace.broker.rpc.call.Unary;
 import io.millrace.broker.rpc.call.WireBytes;
 import io.millrace.broker.rpc.transport.RequestMemory;
 import io.millrace.protocol.Faults;
-import io.millrace.replication.PartitionStatus;
+import io.millrace.replication.GroupStanding;
 import io.millrace.replication.state.Position;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.v1.ClaimRequest;
@@ -196,9 +196,9 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
     private PositionResult positionResult(int number, Positions.Answer<Positions.Standing> answer) {
         PositionResult.Builder result = PositionResult.newBuilder().setPartition(number);
         if (answer instanceof Positions.Answer.Value<Positions.Standing> value) {
-            Position position = value.value().position();
-            PartitionStatus status = value.value().status();
-            return result.setPosition(value.value().offset())
+            GroupStanding standing = value.value().group();
+            Position position = standing.position();
+            return result.setPosition(standing.offset())
                     .setOwnerEpoch(position.ownerEpoch())
                     .setOrigin(
                             switch (position.isReset() ? Position.Origin.RESET : position.origin()) {
@@ -210,12 +210,9 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
                     .setLeaderEpoch(Math.max(-1, position.leaderEpoch()))
                     .setMetadata(position.metadata())
                     .setCommittedAtMicros(value.value().committedAtMicros())
-                    .setLogStart(status.logStart())
-                    .setSkipped(value.value()
-                            .gaps()
-                            .skipped(Math.max(value.value().offset(), status.logStart()), status.backlogEnd()))
-                    .setLogEnd(
-                            Math.max(status.backlogEnd(), Math.min(value.value().offset(), status.logEnd())))
+                    .setLogStart(standing.partition().logStart())
+                    .setSkipped(standing.skipped())
+                    .setLogEnd(standing.end())
                     .build();
         }
         return result.setPosition(-1)
