@@ -10,12 +10,16 @@ import io.millrace.storage.AppliedMark;
 import io.millrace.storage.LogPosition;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.StorageException.Kind;
+import io.millrace.storage.file.DiskFiles;
+import io.millrace.storage.file.FileOps;
 import io.millrace.testing.DiskImage;
 import io.millrace.testing.Seeds;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -227,6 +231,36 @@ class RaftLogRecoveryTest {
         long applied = read(closed).last();
         assertThat(recover(new AppliedMark(1, applied, LogPosition.START)).entriesCut())
                 .isZero();
+    }
+
+    /** A crash can leave 256 MiB of unapplied entries, which take twice that size on the heap. */
+    @Test
+    void finishesEachSegmentBeforeItReadsTheNext() throws Exception {
+        Files.delete(closed);
+        Files.delete(newest);
+        List<Path> all = new ArrayList<>();
+        for (int index = 0; index < ENTRIES; index++) {
+            byte[] bytes = SegmentBytes.file(List.of(SegmentBytes.proposal(1, index, "leader", new byte[100], true)));
+            all.add(Files.write(RaftLogFile.closedPath(segments, index, index), bytes));
+        }
+        List<String> calls = new ArrayList<>();
+        FileOps observed = (FileOps) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {FileOps.class}, (proxy, method, arguments) -> {
+                    Arrays.stream(arguments)
+                            .filter(all::contains)
+                            .forEach(segment -> calls.add(method.getName() + " " + segment));
+                    return method.invoke(DiskFiles.buffered(), arguments);
+                });
+
+        try (FileShardLog shardLog = FileShardLog.open(directory.resolve("no frames"))) {
+            var recovery = new RaftLogRecovery("shard/0", segments, shardLog, AppliedMark.NONE, observed);
+
+            assertThat(recovery.run()).isEqualTo(new RaftLogRecovery.Recovered(ENTRIES - 1, 0, 0));
+        }
+        assertThat(calls)
+                .containsExactlyElementsOf(all.stream()
+                        .flatMap(segment -> Stream.of("open " + segment, "rename " + segment))
+                        .toList());
     }
 
     @Seeds(2 * ENTRIES)
