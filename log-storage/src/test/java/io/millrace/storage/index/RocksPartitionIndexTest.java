@@ -91,6 +91,26 @@ class RocksPartitionIndexTest extends PartitionIndexContract {
         assertThat(storedIndex(place)).isEqualTo(-1);
     }
 
+    @Test
+    void aLogThatIsClosedDuringAFlushDoesNotStopTheNode() {
+        Path place = directory.resolve("closing");
+        StorageException closed = new StorageException(StorageException.Kind.CLOSED, "the log is closed");
+        AtomicBoolean isClosed = new AtomicBoolean();
+        try (PartitionIndex index = PartitionIndexes.open(place, IndexConfig.DEFAULT, memory, NO_FAILURE)) {
+            index.flushAfter(() -> {
+                if (isClosed.getAndSet(true)) {
+                    throw closed;
+                }
+            });
+            try (PartitionIndex.Transaction rows = index.begin()) {
+                rows.commit(new AppliedMark(1, 0, LogPosition.START));
+            }
+
+            assertThatThrownBy(index::flush).isSameAs(closed);
+        }
+        assertThat(storedIndex(place)).isEqualTo(-1);
+    }
+
     /** The second commit finds the buffer full. */
     private static void overfillTheWriteBuffer(PartitionIndex index) {
         for (int entry = 0; entry < 2; entry++) {
