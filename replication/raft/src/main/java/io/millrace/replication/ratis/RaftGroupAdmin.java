@@ -104,7 +104,10 @@ final class RaftGroupAdmin {
                 commits);
     }
 
-    /** Returns the index up to which every peer is known to have the log. -1: a peer has not reported yet. */
+    /**
+     * Returns the index up to which no peer needs the log. -1: a peer has not reported yet. The last entry of the slowest
+     * peer is still needed: a leader that cannot compare it makes that peer copy the whole shard.
+     */
     long committedEverywhere() {
         RaftConfiguration configuration = division.getRaftConf();
         List<RaftPeer> all = new ArrayList<>(configuration.getAllPeers(RaftPeerRole.FOLLOWER));
@@ -114,7 +117,7 @@ final class RaftGroupAdmin {
         for (RaftPeer each : all) {
             least = Math.min(least, known.getOrDefault(each.getId().toString(), -1L));
         }
-        return least == Long.MAX_VALUE ? -1 : least;
+        return least == Long.MAX_VALUE ? -1 : Math.max(-1, least - 1);
     }
 
     /** Changes the voters, as {@link RatisHost#reconfigure} describes. Call it on the leader. */

@@ -108,6 +108,33 @@ class InlinePayloadTest {
         }
     }
 
+    /** The next term begins a segment, so a former leader's last entry is the last one of a closed segment. */
+    @Test
+    void aPurgeKeepsTheLastEntryOfAReplicaThatIsDown() throws IOException {
+        try (TestRaftGroup group = new TestRaftGroup(directory, 3)) {
+            Node former = group.awaitLeader();
+            propose(group, former, 1).join();
+            group.awaitEqual(names);
+            long last = former.host.end(0).index();
+            group.stop(former.id);
+            Node leader = group.awaitLeader();
+            for (int i = 0; i < 3; i++) {
+                propose(group, leader, 1).join();
+            }
+
+            var unused = leader.log().purgeInline(last);
+            checkpoint(leader);
+            assertThat(leader.log().firstIndex()).isLessThanOrEqualTo(last);
+
+            group.start(former.id);
+            group.awaitEqual(names);
+            await().atMost(Duration.ofSeconds(30)).until(() -> {
+                checkpoint(leader);
+                return leader.log().firstIndex() > last;
+            });
+        }
+    }
+
     @Test
     @Nightly
     void theLogStaysBoundedWhileAReplicaIsDownAndShrinksWhenItIsBack() throws IOException {
