@@ -12,7 +12,7 @@ import java.util.function.BooleanSupplier;
  * @param queueRequests maximum number of requests that wait for a proposal; beyond it, requests are refused as
  *     OVERLOADED
  * @param paceNanos the longest time for which a small entry waits to grow under load
- * @param paceBytes a smaller entry is small: it waits while another is in flight, unless it is a large part of a burst. A larger one never waits
+ * @param paceBytes a smaller entry is small: it waits while another is in flight, unless it is large enough to overlap with it on idle CPUs. A larger one never waits
  * @param areCpusBusy whether {@code paceNanos} applies at the moment; must not block
  */
 public record ShardConfig(

@@ -55,6 +55,14 @@ public final class TaskScheduler implements AutoCloseable {
         return new PeriodicTasks(this::failures, own, Runnable::run, own::shutdown);
     }
 
+    /**
+     * Returns the timer thread, for timeouts that only pass work to another thread. A timeout wakes a timer's thread if
+     * nothing is due before it. Here a periodic task nearly always is, so a timeout that is cancelled wakes no thread.
+     */
+    public ScheduledExecutorService timer() {
+        return timer;
+    }
+
     /** Runs a task that may block on a worker, once. A failure is counted and logged. */
     public CompletableFuture<?> runOnce(String name, Runnable task) {
         return CompletableFuture.runAsync(() -> failures(name).attempt(task, task), workers);

@@ -181,7 +181,11 @@ public record CoreParts(
         QueueAdmin queues = new QueueAdmin(shared, partitions, toShards, environment.random(), nanos);
         Groups groups = new Groups(partitions, toShards, environment.random());
         ReadResources reads = ReadResources.of(
-                readers, storage, timers, admission, config.machine().responseBufferBytes());
+                readers,
+                storage,
+                host.scheduler().timer(),
+                admission,
+                config.machine().responseBufferBytes());
         Fetches fetches = new Fetches(partitions, groups, nanos, reads, BrokerMetrics.reads(metrics));
         ShareQueues shareQueues = new ShareQueues(queues, dispatch);
         shareQueues.register();

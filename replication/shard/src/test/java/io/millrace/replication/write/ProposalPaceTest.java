@@ -58,10 +58,10 @@ class ProposalPaceTest {
 
     @Test
     void afterABurstAnIdleShardWaitsForTheNextOne() {
-        settleMany(10, 80_000, 500);
+        settleMany(10, 200_000, 500);
         pace.calm();
 
-        assertThat(pace.expectedBytes()).isEqualTo(70_500);
+        assertThat(pace.expectedBytes()).isEqualTo(175_500);
         assertThat(pace.leftNanos(1_000)).as("the duration of an entry").isEqualTo(3);
         assertThat(pace.leftNanos(1_003)).as("if it does not arrive").isZero();
     }
@@ -100,23 +100,7 @@ class ProposalPaceTest {
     }
 
     @Test
-    void aLargeBurstIsProposedInPartsThatOverlap() {
-        settleMany(10, 200_000, 300_000);
-
-        assertThat(pace.expectedBytes()).isEqualTo(175_000);
-        assertThat(pace.overlappingBytes()).isEqualTo(175_000);
-    }
-
-    @Test
-    void aPartOfABurstHasAMinimumSize() {
-        settleMany(10, 200_000, 0);
-
-        assertThat(pace.expectedBytes()).isEqualTo(128 << 10);
-        assertThat(pace.overlappingBytes()).isEqualTo(128 << 10);
-    }
-
-    @Test
-    void withoutABurstEntriesOverlapOnlyWithSpareCpuTime() {
+    void entriesOverlapOnlyWithSpareCpuTime() {
         assertThat(pace.overlappingBytes()).isEqualTo(Long.MAX_VALUE);
         areCpusBusy = false;
         assertThat(pace.overlappingBytes()).isEqualTo(512 << 10);

@@ -127,7 +127,7 @@ class ShardWriterTest {
             CompletableFuture<Appended> first = rig.append(P0, TestBatches.plain("a"));
             awaitWaiting(log[0], 1);
             CompletableFuture<Appended> second =
-                    rig.append(P0, TestBatches.plain("b".repeat(ProposalPace.IDLE_PART_BYTES)));
+                    rig.append(P0, TestBatches.plain("b".repeat(ProposalPace.OVERLAPPING_BYTES)));
             awaitWaiting(log[0], 2);
 
             log[0].open();
