@@ -51,7 +51,7 @@ class ReassignmentRulesTest {
             commands for partitions are fenced; state/reassignment/Fences; FencedRow.hasMoved(rows, id) &&; false &&
             commands for slots are fenced; state/reassignment/Fences; return state.fences(name); return false
             commands for topics are fenced; state/reassignment/Fences; state.isInCutover() && FencedRow; false && FencedRow
-            reads of positions are fenced; read/GroupReads; mayMissPositions(rows, stored.contains(null)); false
+            reads of positions are fenced; read/PositionReads; mayMissPositions(rows, stored.contains(null)); false
             the producer sweep skips fences; state/expiry/ProducerExpiry; !fenced.contains(key.partition()); true
             the transaction sweep skips fences; state/row/OpenRows; !fenced.contains(in.getInt(0)); true
             every partition confirms its marker; state/command/ParticipantCommands; new MarkersWritten(isComplete); new MarkersWritten(true)
