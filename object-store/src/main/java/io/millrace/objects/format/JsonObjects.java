@@ -62,7 +62,8 @@ final class JsonObjects {
         if (defaults != null) {
             json.putObject("defaults")
                     .put("retentionMillis", defaults.retentionMillis())
-                    .put("retentionBytes", defaults.retentionBytes());
+                    .put("retentionBytes", defaults.retentionBytes())
+                    .put("requiresLogins", defaults.requiresLogins());
         }
         ArrayNode repositories = json.putArray("repositories");
         manifest.repositories()
@@ -106,7 +107,10 @@ final class JsonObjects {
             JsonNode stored = json.get("defaults");
             Manifest.Defaults defaults = stored == null
                     ? null
-                    : new Manifest.Defaults(number(stored, "retentionMillis"), number(stored, "retentionBytes"));
+                    : new Manifest.Defaults(
+                            number(stored, "retentionMillis"),
+                            number(stored, "retentionBytes"),
+                            stored.path("requiresLogins").asBoolean());
             return new Manifest(id, shardMillis, repositories, parts(json, "metadata"), shards, defaults);
         });
     }

@@ -44,8 +44,11 @@ public record Manifest(
         this(id, id.timeMillis(), repositories, metadata, shards);
     }
 
-    /** The retention of topics that have no setting for it. {@link Long#MAX_VALUE} means no limit. */
-    public record Defaults(long retentionMillis, long retentionBytes) {
+    /**
+     * What the settings of the brokers determine: the retention of topics that have no setting for it, and whether clients
+     * must log in. {@link Long#MAX_VALUE} means no limit.
+     */
+    public record Defaults(long retentionMillis, long retentionBytes, boolean requiresLogins) {
         public Defaults {
             if (retentionMillis <= 0 || retentionBytes <= 0) {
                 throw new IllegalArgumentException("the default retention must be positive");

@@ -2,6 +2,7 @@ package io.millrace.tiered.backup;
 
 import com.google.common.collect.Iterables;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.millrace.broker.cluster.SecurityLevel;
 import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.IdBytes;
@@ -278,13 +279,15 @@ final class BackupSequence {
                     PartMessages.decode(report.getDifferentialList())));
         }
         Retention defaults = services.configs().defaults().retention();
+        boolean requiresLogins = services.router().image().brokers().values().stream()
+                .anyMatch(broker -> broker.security() == SecurityLevel.ALL);
         Manifest manifest = new Manifest(
                 new ManifestId(begun.number(), snapshot.dateMillis(), begun.token()),
                 snapshot.shardMillis(),
                 used,
                 metadata,
                 shards,
-                new Manifest.Defaults(defaults.millis(), defaults.bytes()));
+                new Manifest.Defaults(defaults.millis(), defaults.bytes(), requiresLogins));
         // The manifest may exist after a failure. Garbage collection then keeps only its parts, so only those are
         // reused.
         last = new Point(manifest, false, restorable, snapshot.shards());

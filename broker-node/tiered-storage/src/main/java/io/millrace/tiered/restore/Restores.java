@@ -15,6 +15,7 @@ import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.RestoreRow;
+import io.millrace.objects.format.Manifest;
 import io.millrace.objects.format.ManifestId;
 import io.millrace.protocol.Faults;
 import io.millrace.tiered.admin.BackupMessages;
@@ -201,12 +202,14 @@ public final class Restores {
     }
 
     private void checkSecurity(RestorePoint point, ClusterImage own) {
-        if (isOpenByDefault.getAsBoolean()
-                && !point.isOf(own)
-                && !point.image().access().users().isEmpty()) {
+        Manifest.Defaults defaults = point.manifest().defaults();
+        // The manifests of releases before 0.6 do not say it, but only a secured cluster has users or rules.
+        boolean wasSecured = (defaults != null && defaults.requiresLogins())
+                || !point.image().access().equals(AccessImage.EMPTY);
+        if (wasSecured && isOpenByDefault.getAsBoolean() && !point.isOf(own)) {
             throw Faults.invalid(
                     "backup",
-                    "The source of " + point + " had users, but this cluster would serve its records without a login."
+                    "The source of " + point + " was secured, but this cluster would serve its records without a login."
                             + " Start the brokers with --security on, or with --security off to allow that.");
         }
     }
