@@ -2,7 +2,7 @@ package io.millrace.client;
 
 import io.millrace.member.Progress;
 
-/** The state of record processing that a {@link GroupAllotment} needs for its partitions. */
+/** The state of record processing that a {@link GroupAssignment} needs for its partitions. */
 interface Handling {
     /**
      * Prepares for the records of a partition.

@@ -57,7 +57,7 @@ record Members(
      * @param orders runs a task on the consumer's thread soon
      * @param mayLose whether to continue if retention has passed a position
      */
-    GroupAllotment join(
+    GroupAssignment join(
             Profile profile,
             Consumer consumer,
             Handling handling,
@@ -92,7 +92,7 @@ record Members(
         if (Wire.startPoint(profile.start()).hasEnd()) {
             awaitAnswer(member, profile.group());
         }
-        return new GroupAllotment(
+        return new GroupAssignment(
                 profile.group(),
                 consumer,
                 positions,

@@ -20,7 +20,7 @@ final class PollingMember {
     private final AssignmentNotices notices;
     private final PolledHandling handling;
     private final Queue<Runnable> orders = new ConcurrentLinkedQueue<>();
-    private final GroupAllotment allotment;
+    private final GroupAssignment assignment;
     private boolean isHeld;
     private boolean isLeaving;
     private List<ConsumerRecord> lastPoll = List.of();
@@ -41,7 +41,7 @@ final class PollingMember {
         this.commitsManually = commitsManually;
         this.notices = new AssignmentNotices(listener, consumer);
         this.handling = new PolledHandling(notices);
-        this.allotment = members.join(
+        this.assignment = members.join(
                 profile,
                 consumer,
                 handling,
@@ -68,7 +68,7 @@ final class PollingMember {
     /** Called when a position was committed by other means, so that this member does not commit it again. */
     void committed(TopicPartition partition, long position) {
         handling.finish(partition, position);
-        allotment.committed(partition, position);
+        assignment.committed(partition, position);
     }
 
     /** While a transaction holds the member, a poll neither finishes records nor changes the assignment. */
@@ -90,7 +90,7 @@ final class PollingMember {
             for (Runnable each = orders.poll(); each != null; each = orders.poll()) {
                 each.run();
             }
-            long untilNext = allotment.round();
+            long untilNext = assignment.round();
             if (notices.isDue()) {
                 RuntimeException failure = notices.deliver();
                 if (failure != null) {
@@ -108,7 +108,7 @@ final class PollingMember {
     }
 
     private List<ConsumerRecord> recordsOrThrow(RuntimeException failure, int maxRecords) {
-        var unused = allotment.round();
+        var unused = assignment.round();
         List<ConsumerRecord> records = hasThrown ? read(0, maxRecords) : List.of();
         hasThrown = records.isEmpty();
         if (hasThrown) {
@@ -129,7 +129,7 @@ final class PollingMember {
             lastPoll = consumer.read(timeoutNanos, maxRecords);
             return lastPoll;
         } catch (MillraceException e) {
-            if (allotment.isSettled(e)) {
+            if (assignment.isSettled(e)) {
                 return List.of();
             }
             throw e;
@@ -145,14 +145,14 @@ final class PollingMember {
     void leave() {
         isLeaving = true;
         try {
-            allotment.dropLost();
+            assignment.dropLost();
             consumer.assignment().forEach(notices::revoke);
             RuntimeException failure = notices.deliver();
             if (failure != null) {
                 throw failure;
             }
         } finally {
-            allotment.finish();
+            assignment.finish();
         }
     }
 }

@@ -9,6 +9,7 @@ import io.millrace.broker.clean.Erasures;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.broker.fixture.UniqueName;
+import io.millrace.client.DeliveryReason;
 import io.millrace.client.GroupScope;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
@@ -129,6 +130,16 @@ final class SharedReadTest {
         await().until(() -> client.groups().describe(name).members().size() == count);
     }
 
+    /** The coordinator waits briefly for further members before it revokes a partition. */
+    private void awaitRevocation() {
+        await().until(() -> client.groups().explain(name).stream()
+                        .anyMatch(each -> each.kind() == DeliveryReason.Kind.BEING_RELEASED)
+                || client.groups().describe(name).members().stream()
+                                .filter(each -> each.partitions() > 0)
+                                .count()
+                        == 2);
+    }
+
     @Test
     void aNewMemberGetsItsShareOfABacklogWithoutRepeats() throws Exception {
         create(2, 200);
@@ -136,7 +147,7 @@ final class SharedReadTest {
         first.readUntil(8);
         assertThat(first.next().getWarningsList()).anyMatch(warning -> warning.contains("8 records are not committed"));
         Member second = new Member(2, 0, 0);
-        awaitMembers(2);
+        awaitRevocation();
         assertThat(first.commit()).isEmpty();
         first.readUntil(16);
         assertThat(first.commit()).isEmpty();
@@ -146,6 +157,30 @@ final class SharedReadTest {
         assertThat(Stream.concat(first.records.stream(), second.records.stream()))
                 .hasSize(200)
                 .doesNotHaveDuplicates();
+    }
+
+    @Test
+    void aFastMemberGetsLargerResponsesAndEachRecordOnce() throws Exception {
+        create(4, 150_000);
+        // The commits go to broker 1, so they wake the first stream, and the second one has to poll for them.
+        for (int broker = 1; broker <= 2; broker++) {
+            Member member = new Member(broker, 0, 0);
+            int largest = 0;
+            int wanted = broker == 1 ? 75_000 : 150_000 - members.get(0).records.size();
+            while (member.records.size() < wanted) {
+                int before = member.records.size();
+                member.readUntil(before + 1);
+                largest = Math.max(largest, member.records.size() - before);
+                assertThat(member.commit()).isEmpty();
+            }
+            assertThat(largest).isGreaterThan(250);
+            member.leave();
+        }
+        assertThat(members.stream()
+                        .flatMap(each -> each.records.stream())
+                        .distinct()
+                        .count())
+                .isEqualTo(150_000);
     }
 
     @Test

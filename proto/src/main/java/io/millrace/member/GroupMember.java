@@ -23,11 +23,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member of a group. It finds the coordinator, communicates with it, and publishes the result as a {@link Standing}.
+ * A member of a group. It finds the coordinator, communicates with it, and publishes the result as a {@link GroupMemberStatus}.
  * One thread owns all state and never blocks, so it sends pings however long handlers take. If the coordinator fails,
  * the member keeps its partitions, continues, and searches for the new coordinator.
  */
-public final class GroupMember {
+public final class GroupMember implements PartitionOwnership.Coordinator {
     private static final Logger LOG = LoggerFactory.getLogger(GroupMember.class);
     private static final long FIRST_PING_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -60,7 +60,7 @@ public final class GroupMember {
     private final CompletableFuture<Boolean> answered = new CompletableFuture<>();
 
     // Owned by the member's thread.
-    private final Duties duties = new Duties();
+    private final AssignedPartitions partitions = new AssignedPartitions();
     private ByteString id;
     private CoordinatorLink.@Nullable Call stream;
 
@@ -82,13 +82,13 @@ public final class GroupMember {
     private boolean leaving;
     private @Nullable Fault ended;
 
-    private volatile Standing standing;
+    private volatile GroupMemberStatus status;
     private volatile long confirmedNanos;
     private volatile long sessionNanos;
 
     /**
      * @param inHand the records that handlers are processing, to explain to operators why a partition makes no progress
-     * @param onChange called on the member's thread after the standing has changed; must not block
+     * @param onChange called on the member's thread after the status has changed; must not block
      * @param thread runs one task at a time
      * @param timers determines when pings are sent
      * @param sessionClock the clock of these timers
@@ -115,7 +115,7 @@ public final class GroupMember {
         this.confirmedNanos = sessionClock.getAsLong();
         this.random = random;
         this.id = newId(random);
-        this.standing = new Standing(id, List.of(), null);
+        this.status = new GroupMemberStatus(id, List.of(), null);
         this.stopped = left.thenAcceptAsync(this::stop, thread);
     }
 
@@ -138,8 +138,8 @@ public final class GroupMember {
     }
 
     /** Returns the current state of the member. Any thread may call it. */
-    public Standing standing() {
-        return standing;
+    public GroupMemberStatus status() {
+        return status;
     }
 
     /** Returns the last time at which the session is known to have been alive. Any thread may call it. */
@@ -153,10 +153,13 @@ public final class GroupMember {
     }
 
     /** Releases partitions that are finished, committed and not read any more. Any thread may call it. */
-    public void released(Collection<Duty> done) {
+    @Override
+    public void released(Collection<AssignedPartition> done) {
         thread.execute(() -> {
-            List<OwnedPartition> ours =
-                    done.stream().filter(duties::end).map(Duty::message).toList();
+            List<OwnedPartition> ours = done.stream()
+                    .filter(partitions::end)
+                    .map(AssignedPartition::message)
+                    .toList();
             if (!ours.isEmpty()) {
                 say(JoinRequest.newBuilder()
                         .setReleased(JoinRequest.Released.newBuilder().addAllPartitions(ours))
@@ -170,11 +173,12 @@ public final class GroupMember {
      * Called when a claim, read or commit of the partition was rejected by a fence with this epoch. Any thread may call
      * it.
      */
-    public void fenced(Duty duty, long byEpoch) {
+    @Override
+    public void fenced(AssignedPartition assigned, long byEpoch) {
         thread.execute(() -> {
-            if (duties.end(duty)) {
+            if (partitions.end(assigned)) {
                 say(JoinRequest.newBuilder()
-                        .setReleased(JoinRequest.Released.newBuilder().addFenced(duty.message(byEpoch)))
+                        .setReleased(JoinRequest.Released.newBuilder().addFenced(assigned.message(byEpoch)))
                         .build());
                 publish();
             }
@@ -253,7 +257,7 @@ public final class GroupMember {
                 .setSessionTimeoutMillis(settings.sessionMillis())
                 .setHandoverTimeoutMillis(settings.handoverMillis())
                 .setByLag(settings.isByLag());
-        duties.all().forEach(each -> hello.addOwned(each.message()));
+        partitions.all().forEach(each -> hello.addOwned(each.message()));
         return JoinRequest.newBuilder().setHello(hello).build();
     }
 
@@ -297,7 +301,7 @@ public final class GroupMember {
     private JoinRequest.Ping report(long count) {
         Map<PartitionId, InProgress> hands = inHand.get();
         JoinRequest.Ping.Builder ping = JoinRequest.Ping.newBuilder().setNumber(count);
-        for (Duty each : duties.all()) {
+        for (AssignedPartition each : partitions.all()) {
             InProgress hand = hands.get(each.partition());
             if (hand != null) {
                 ping.addInHand(JoinRequest.InHand.newBuilder()
@@ -333,8 +337,8 @@ public final class GroupMember {
         isAsking = false;
         switch (message.getMessageCase()) {
             case WELCOME -> welcome(message.getWelcome());
-            case ASSIGN -> duties.assign(duties(message.getAssign().getPartitionsList()));
-            case REVOKE -> duties.revoke(duties(message.getRevoke().getPartitionsList()));
+            case ASSIGN -> partitions.assign(parse(message.getAssign().getPartitionsList()));
+            case REVOKE -> partitions.revoke(parse(message.getRevoke().getPartitionsList()));
             case FENCED -> fenced(message.getFenced());
             case MOVED -> moved(message.getMoved());
             case PONG -> {
@@ -348,8 +352,8 @@ public final class GroupMember {
         publish();
     }
 
-    private static List<Duty> duties(List<OwnedPartition> partitions) {
-        return partitions.stream().map(Duty::of).toList();
+    private static List<AssignedPartition> parse(List<OwnedPartition> owned) {
+        return owned.stream().map(AssignedPartition::of).toList();
     }
 
     private void welcome(JoinResponse.Welcome welcome) {
@@ -359,7 +363,7 @@ public final class GroupMember {
         moves = 0;
         pingNanos = TimeUnit.MILLISECONDS.toNanos(Math.max(1, welcome.getPingIntervalMillis()));
         sessionNanos = TimeUnit.MILLISECONDS.toNanos(welcome.getSessionTimeoutMillis());
-        duties.welcome(duties(welcome.getOwnedList()));
+        partitions.welcome(parse(welcome.getOwnedList()));
         publish(); // The confirmation must not apply to partitions that were lost.
         confirm();
         answered.complete(true);
@@ -387,7 +391,7 @@ public final class GroupMember {
     private void fenced(JoinResponse.Fenced fenced) {
         LOG.warn("This member was fenced by group {}: {}", settings.group(), fenced.getMessage());
         abandon("fenced");
-        duties.clear();
+        partitions.clear();
         if (leaving) {
             left.complete(true);
         } else if (fenced.getReason() == FencedReason.SESSION_TIMED_OUT) {
@@ -419,15 +423,15 @@ public final class GroupMember {
         if (leaving) {
             left.complete(false);
         }
-        duties.clear();
+        partitions.clear();
         publish();
         answered.complete(false);
     }
 
     private void publish() {
-        Standing next = new Standing(id, duties.all(), ended);
-        if (!next.equals(standing)) {
-            standing = next;
+        GroupMemberStatus next = new GroupMemberStatus(id, partitions.all(), ended);
+        if (!next.equals(status)) {
+            status = next;
             onChange.run();
         }
     }

@@ -5,6 +5,7 @@ import io.millrace.client.transport.BrokerAddress;
 import io.millrace.error.Fault;
 import io.millrace.member.PartitionId;
 import io.millrace.replay.Bookmarks;
+import io.millrace.replay.ReadCursor;
 import io.millrace.replay.Span;
 import io.millrace.v1.GroupFence;
 import io.millrace.v1.Mark;
@@ -25,15 +26,12 @@ final class PartitionFetch {
 
     private final PartitionId id;
     private final @Nullable GroupFence fence;
-    private final Span span;
+    private final ReadCursor cursor;
 
     /** The topic of a replay, which a seek does not change; null outside a replay. */
     private final @Nullable ByteString replayedTopicId;
 
     private long life;
-
-    /** The next offset to deliver. */
-    private long position;
 
     /** The next offset to request. */
     private long fetchOffset;
@@ -53,17 +51,8 @@ final class PartitionFetch {
     /** Whether the reader does not know of the partition yet. It is not fetched, and reports no failure. */
     private boolean suspended;
 
-    /** Whether the position must be accepted by a broker before it counts as the end of a replay. */
-    private boolean unchecked;
-
     /** Whether its chunks were discarded to make room. It is fetched again when the reader wants its records. */
     private boolean evicted;
-
-    /** Whether reading begins at the log start, and no response has shown where that is. */
-    private boolean atStart;
-
-    /** Whether records have expired before the first fetch from the log start. */
-    private boolean startHasRisen;
 
     /** The topic that the position belongs to; null: no request has named one yet. */
     private @Nullable ByteString topicId;
@@ -83,42 +72,37 @@ final class PartitionFetch {
     private @Nullable Fault trouble;
     private long troubleSinceNanos;
     private long logEnd = -1;
-    private int leaderEpoch = -1;
 
     PartitionFetch(
             PartitionId id, @Nullable ByteString replayedTopicId, Span span, @Nullable GroupFence fence, long logEnd) {
         this.id = id;
         this.replayedTopicId = replayedTopicId;
         this.topicId = replayedTopicId;
-        this.span = span;
+        this.cursor = new ReadCursor(span);
         this.fence = fence;
         this.logEnd = logEnd;
-        this.position = span.from().getNext();
-        this.fetchOffset = position;
-        this.leaderEpoch = Bookmarks.epoch(span.from());
-        this.fetchedEpoch = leaderEpoch;
-        this.atStart = span.isFromStart();
-        this.unchecked = span.needsFetch();
+        this.fetchOffset = cursor.next();
+        this.fetchedEpoch = cursor.leaderEpoch();
         this.caughtUp = replayedTopicId != null && hasReachedEnd();
     }
 
     Span span() {
-        return span;
+        return cursor.span();
     }
 
     /** Returns whether a replay is caught up in this partition. */
     boolean hasReachedEnd() {
-        return position >= span.to().getNext() && !unchecked;
+        return cursor.isCaughtUp();
     }
 
     /** Called when a broker has accepted the position. */
     void checked() {
-        unchecked = false;
+        cursor.checked();
     }
 
     /** A replay stores the offset of its start, so that it reports records that expire before it resumes. */
     Mark mark() {
-        return atStart && replayedTopicId == null ? Bookmarks.START : span.mark(position, leaderEpoch);
+        return cursor.isAtStart() && replayedTopicId == null ? Bookmarks.START : cursor.mark();
     }
 
     PartitionId id() {
@@ -135,7 +119,7 @@ final class PartitionFetch {
     }
 
     long position() {
-        return position;
+        return cursor.next();
     }
 
     long fetchOffset() {
@@ -152,61 +136,66 @@ final class PartitionFetch {
      * @param ofTopic the ID of the topic to which the mark belongs; empty: the one that has the name now
      */
     void seek(Mark mark, ByteString ofTopic) {
-        seekAfter(failure, mark.getNext());
-        leaderEpoch = Bookmarks.epoch(mark) < 0 && mark.hasNext() ? leaderEpoch : Bookmarks.epoch(mark);
-        fetchedEpoch = leaderEpoch;
-        atStart = !mark.hasNext() && position < span.stop();
+        boolean lacksEpoch = Bookmarks.epoch(mark) < 0 && mark.hasNext();
+        cursor.seek(mark.getNext(), lacksEpoch ? epochAfter(failure, mark.getNext()) : Bookmarks.epoch(mark));
+        if (!mark.hasNext()) {
+            cursor.followLogStart();
+        }
+        restart();
         topicId = replayedTopicId != null || ofTopic.isEmpty() ? replayedTopicId : ofTopic;
     }
 
-    /** A replay that returns to the intact part of a truncated log keeps its epoch, so that it detects the next truncation. */
+    /** Moves to an offset of the same topic, at most to the stop. */
     void seekAfter(@Nullable Fault fault, long offset) {
+        cursor.seek(offset, epochAfter(fault, offset));
+        restart();
+    }
+
+    /** A replay that returns to the intact part of a truncated log keeps its epoch, so that it detects the next truncation. */
+    private int epochAfter(@Nullable Fault fault, long offset) {
         boolean isIntact = replayedTopicId != null
                 && fault != null
                 && fault.isTruncationAt(fetchOffset)
                 && fault.detail() instanceof Fault.OffsetRange range
-                && offset <= Math.min(position, range.lostFrom());
-        int epoch = isIntact ? leaderEpoch : -1;
-        seek(offset);
-        leaderEpoch = epoch;
-        fetchedEpoch = epoch;
+                && offset <= Math.min(position(), range.lostFrom());
+        return isIntact ? leaderEpoch() : -1;
     }
 
     /** Moves to an offset of the same topic, at most to the stop. */
     void seek(long offset) {
-        position = Math.min(offset, span.stop());
-        leaderEpoch = -1;
+        seekAfter(null, offset);
+    }
+
+    /** Begins anew after the cursor was moved. */
+    private void restart() {
         rewind();
         failures = 0;
         waiting = false;
         failure = null;
         trouble = null;
-        atStart = false;
-        unchecked = false;
     }
 
     /** Makes the next request begin at the position. All that was fetched or requested becomes stale. */
     private void rewind() {
         life++;
-        fetchOffset = position;
-        fetchedEpoch = leaderEpoch;
+        fetchOffset = position();
+        fetchedEpoch = leaderEpoch();
         requested = false;
         caughtUp = false;
     }
 
     /** Seeks to the log start, as far as it is known. */
     void seekToStart(long logStart) {
-        seek(logStart);
-        atStart = position < span.stop();
-        startHasRisen = true;
+        cursor.skipExpired(logStart);
+        restart();
     }
 
     boolean startHasRisen() {
-        return startHasRisen;
+        return cursor.startHasRisen();
     }
 
     boolean isAtStart() {
-        return atStart;
+        return cursor.isAtStart();
     }
 
     void evict() {
@@ -263,7 +252,7 @@ final class PartitionFetch {
                 && !evicted
                 && !suspended
                 && failure == null
-                && (fetchOffset < span.stop() || unchecked);
+                && (fetchOffset < span().stop() || cursor.isUnchecked());
     }
 
     /**
@@ -295,7 +284,7 @@ final class PartitionFetch {
 
     /** Returns whether the last response reached the end, so that the next request may have to wait. */
     boolean isCaughtUp() {
-        return caughtUp && !unchecked && (!span.stops() || trouble == null);
+        return caughtUp && !cursor.isUnchecked() && (!span().stops() || trouble == null);
     }
 
     void fetched(long nextOffset, int epoch, long end, long nowNanos) {
@@ -319,7 +308,7 @@ final class PartitionFetch {
 
     /** Returns whether a response or the plan of a replay has shown that there are records to fetch. */
     boolean hasKnownBacklog() {
-        return fetchOffset < (logEnd < 0 ? span.to().getNext() : Math.min(logEnd, span.stop()));
+        return fetchOffset < (logEnd < 0 ? span().to().getNext() : Math.min(logEnd, span().stop()));
     }
 
     /** Orders partitions by how long they have waited for a request, and then for records. */
@@ -330,7 +319,7 @@ final class PartitionFetch {
 
     private void settle(long end) {
         logEnd = end;
-        atStart = false;
+        cursor.fetched();
         failures = 0;
         movesLeft = MOVES_AT_ONCE;
         trouble = null;
@@ -338,10 +327,7 @@ final class PartitionFetch {
 
     /** @param epoch of the batch that has moved the position, even if it has no records */
     void advance(long nextOffset, int epoch) {
-        if (nextOffset > position) {
-            position = nextOffset;
-            leaderEpoch = epoch;
-        }
+        cursor.advance(nextOffset, epoch);
     }
 
     int countFailure(Fault why, long nowNanos) {
@@ -397,6 +383,6 @@ final class PartitionFetch {
 
     /** Returns the leader epoch of the batch before the position; -1: unknown. */
     int leaderEpoch() {
-        return leaderEpoch;
+        return cursor.leaderEpoch();
     }
 }

@@ -1,6 +1,6 @@
 package io.millrace.broker.rpc.fetch;
 
-import io.millrace.member.Duty;
+import io.millrace.member.AssignedPartition;
 import io.millrace.member.InProgress;
 import io.millrace.member.Progress;
 import java.util.ArrayDeque;
@@ -15,22 +15,25 @@ final class SharedPartition {
     /** @param end the offset after the last of these records */
     private record Sent(long end, int records, long nanos) {}
 
-    private final Duty duty;
+    private final AssignedPartition assigned;
     private final ArrayDeque<Sent> sent = new ArrayDeque<>();
     private SubscribedPartition reader;
     private long committed;
     private int uncommitted;
     private @Nullable Long revokedNanos;
-    private @Nullable String stopReason;
 
-    SharedPartition(Duty duty, Progress progress) {
-        this.duty = duty;
-        this.reader = SubscribedPartition.after(progress, duty.partition().partition(), duty.epoch());
+    SharedPartition(AssignedPartition assigned, Progress progress) {
+        this.assigned = assigned;
+        this.reader = SubscribedPartition.after(progress, assigned.partition().partition(), assigned.epoch());
         this.committed = progress.position();
     }
 
-    Duty duty() {
-        return duty;
+    AssignedPartition assigned() {
+        return assigned;
+    }
+
+    int number() {
+        return reader.number();
     }
 
     SubscribedPartition reader() {
@@ -47,14 +50,14 @@ final class SharedPartition {
         uncommitted += records;
     }
 
-    /** Notes the group's committed offset, and returns whether it has advanced. */
-    boolean committed(long offset) {
+    /** Notes the group's committed offset, and returns the number of records that it adds. */
+    int committed(long offset) {
+        int before = uncommitted;
         while (!sent.isEmpty() && sent.getFirst().end() <= offset) {
             uncommitted -= sent.removeFirst().records();
         }
-        long before = committed;
         committed = Math.max(committed, offset);
-        return committed > before;
+        return before - uncommitted;
     }
 
     /** Whether the client has a position that it is not known to have committed. */
@@ -72,16 +75,6 @@ final class SharedPartition {
                 0);
     }
 
-    /** Notes that the offset is outside the log. A reset of the group then assigns the partition again. */
-    void stop(String reason) {
-        stopReason = reason;
-    }
-
-    @Nullable
-    String stopReason() {
-        return stopReason;
-    }
-
     boolean isRevoked() {
         return revokedNanos != null;
     }
@@ -92,9 +85,8 @@ final class SharedPartition {
 
     /** Cancels the revocation. A new reader continues, because the old one has discarded the records of its last fetch. */
     void keep() {
-        stopReason = null;
         revokedNanos = null;
-        reader = SubscribedPartition.after(reader.progress(), reader.number(), duty.epoch());
+        reader = SubscribedPartition.after(reader.progress(), reader.number(), assigned.epoch());
     }
 
     boolean isRevokedFor(long nowNanos, long nanos) {

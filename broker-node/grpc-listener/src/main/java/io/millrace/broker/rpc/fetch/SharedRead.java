@@ -5,24 +5,29 @@ import io.millrace.broker.rpc.group.HostedMember;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultCodec;
-import io.millrace.member.Duty;
+import io.millrace.member.AssignedPartition;
 import io.millrace.member.GroupMember;
+import io.millrace.member.GroupMemberStatus;
 import io.millrace.member.InProgress;
 import io.millrace.member.PartitionId;
+import io.millrace.member.PartitionOwnership;
 import io.millrace.member.Progress;
-import io.millrace.member.Standing;
 import io.millrace.time.Backoff;
+import io.millrace.v1.CommitPart;
 import io.millrace.v1.FetchResponse;
 import io.millrace.v1.PositionResult;
 import io.millrace.v1.ReadRequest;
 import io.millrace.v1.SubscribeResponse;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -32,22 +37,24 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A subscription whose partitions a group assigns. The broker is the member, and the client only commits. These commits go to
- * the leaders of the partitions, so the stream polls for them: to release a revoked partition, and to limit the uncommitted
- * records. Without that limit, the first member would receive a whole backlog into its network buffers.
+ * A subscription whose partitions a group assigns. The broker is the member, and the client only commits. The stream needs
+ * these commits to release a revoked partition, and to limit the uncommitted records. Without that limit, the first member
+ * would receive a whole backlog into its network buffers.
  *
- * <p>Used by one thread at a time. Other threads pass their results as {@link #events}.
+ * <p>A Commit call at this broker wakes the stream. Commits at other brokers, or in transactions, are found by polling the
+ * leaders. A turn costs time only for the partitions that have changed.
+ *
+ * <p>Used by one thread at a time. Other threads pass their results as {@link #events} and {@link #commits}.
  */
 final class SharedRead implements StreamedRead<SubscribeReply> {
-    private static final int DEFAULT_UNCOMMITTED = 1_000;
-
-    /** The uncommitted records are divided into this many responses, so that the client need not wait for the next. */
-    private static final int RESPONSES_IN_FLIGHT = 4;
-
-    private static final Backoff POLLS = Backoff.of(Duration.ofMillis(2), Duration.ofMillis(250));
+    private static final Duration LONGEST_POLL = Duration.ofMillis(250);
+    private static final Backoff POLLS = Backoff.of(Duration.ofMillis(2), LONGEST_POLL);
     private static final long CLAIM_RETRY_MILLIS = 100;
     private static final int MAX_NAMED_STOPS = 10;
     private static final long WARNING_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /** A claimed partition, and what ends the watch for its commits. */
+    private record Watched(SharedPartition partition, Runnable endWatch) {}
 
     private final FetchSubscription subscription;
     private final HostedMember group;
@@ -55,12 +62,20 @@ final class SharedRead implements StreamedRead<SubscribeReply> {
     private final LongSupplier nanos;
     private final Heartbeat heartbeat;
     private final long handoverNanos;
-    private final int maxUncommitted;
+    private final CommitWindow window;
     private final GroupMember member;
-    private final Map<Integer, SharedPartition> claimed = new TreeMap<>();
+    private final PartitionOwnership<SharedPartition> ownership;
 
-    /** The highest epoch of each partition that was released or fenced. The member's standing shows that a little later. */
-    private final Map<Integer, Long> ended = new HashMap<>();
+    private final Map<Integer, Watched> claimed = new HashMap<>();
+
+    /** The partitions whose last sent position is not known to be committed. */
+    private final Set<SharedPartition> uncommitted = new LinkedHashSet<>();
+
+    /** Why partitions are not read until the group is reset, by number. */
+    private final Map<Integer, String> stopReasons = new TreeMap<>();
+
+    /** The offsets that the watches have reported since the last turn. */
+    private final Map<SharedPartition, Long> commits = new ConcurrentHashMap<>();
 
     /** Holds at most one event of the claims, and one of the polls. */
     private final Queue<Runnable> events = new ConcurrentLinkedQueue<>();
@@ -70,7 +85,7 @@ final class SharedRead implements StreamedRead<SubscribeReply> {
     private boolean isClaiming;
     private boolean isPolling;
     private boolean hasNewPartitions;
-    private long pollNanos = POLLS.firstNanos();
+    private long pollNanos = LONGEST_POLL.toNanos();
 
     /** Since when a partition could not be claimed, and the last reason; null: the last claims have succeeded. */
     private @Nullable Long unclaimedSinceNanos;
@@ -93,8 +108,9 @@ final class SharedRead implements StreamedRead<SubscribeReply> {
         this.nanos = nanos;
         this.heartbeat = new Heartbeat(nanos);
         this.handoverNanos = TimeUnit.MILLISECONDS.toNanos(Integer.toUnsignedLong(request.getHandoverTimeoutMillis()));
-        this.maxUncommitted = request.getMaxUncommitted() == 0 ? DEFAULT_UNCOMMITTED : request.getMaxUncommitted();
+        this.window = new CommitWindow(request.getMaxUncommitted(), handoverNanos);
         this.member = group.member(() -> inProgress, () -> wake.run());
+        this.ownership = new PartitionOwnership<>(new Readers(), member);
     }
 
     @Override
@@ -105,57 +121,69 @@ final class SharedRead implements StreamedRead<SubscribeReply> {
 
     @Override
     public void close() {
+        claimed.values().forEach(each -> each.endWatch().run());
         var unused = member.leave();
     }
 
     @Override
     public boolean update() {
-        Standing standing = member.standing();
+        GroupMemberStatus status = member.status();
         group.checkTopic();
-        Fault failure = standing.ended();
+        Fault failure = status.ended();
         if (failure != null) {
             throw failure.asException();
         }
         hasNewPartitions = false;
+        ownership.assign(status.partitions());
+        takeCommits();
         for (Runnable event = events.poll(); event != null; event = events.poll()) {
             event.run();
         }
-        Map<Integer, Duty> duties = new TreeMap<>();
-        standing.duties().stream()
-                .filter(duty -> group.isOfTopic(duty) && duty.epoch() > ended.getOrDefault(number(duty), 0L))
-                .forEach(duty -> duties.put(number(duty), duty));
-        for (SharedPartition each : List.copyOf(claimed.values())) {
-            Duty duty = duties.get(number(each.duty()));
-            if (duty != null && duty.isSameAs(each.duty())) {
-                duties.remove(number(duty));
-                direct(each, duty.revoked());
-            } else {
-                drop(each.duty());
-            }
-        }
-        duties.values().stream().filter(Duty::revoked).forEach(this::release);
-        claim(
-                standing.member(),
-                duties.values().stream().filter(duty -> !duty.revoked()).toList());
-        pollCommits();
+        ownership.update();
+        claim(status.member());
+        schedulePoll();
         return hasNewPartitions;
     }
 
-    private static int number(Duty duty) {
-        return duty.partition().partition();
-    }
-
-    private void direct(SharedPartition partition, boolean isRevoked) {
-        if (isRevoked && !partition.isRevoked()) {
+    private final class Readers implements PartitionOwnership.Readers<SharedPartition> {
+        @Override
+        public void revoke(SharedPartition partition) {
             subscription.remove(partition.reader());
             partition.revoke(nanos.getAsLong());
-        } else if (!isRevoked && partition.isRevoked()) {
+            track(partition);
+        }
+
+        @Override
+        public boolean tryResume(SharedPartition partition) {
+            stopReasons.remove(partition.number());
             partition.keep();
             read(partition);
+            return true;
         }
-        if (partition.mayRelease(nanos.getAsLong(), handoverNanos)) {
-            release(partition.duty());
+
+        @Override
+        public boolean mayRelease(SharedPartition partition) {
+            return partition.mayRelease(nanos.getAsLong(), handoverNanos);
         }
+
+        @Override
+        public void drop(SharedPartition partition) {
+            subscription.remove(partition.reader());
+            Objects.requireNonNull(claimed.remove(partition.number()))
+                    .endWatch()
+                    .run();
+            uncommitted.remove(partition);
+            stopReasons.remove(partition.number());
+            window.dropped(partition.uncommitted());
+        }
+    }
+
+    private SharedPartition claimed(int number) {
+        return Objects.requireNonNull(claimed.get(number)).partition();
+    }
+
+    private boolean isClaimed(SharedPartition partition) {
+        return partition.equals(ownership.reader(partition.assigned().partition()));
     }
 
     private void read(SharedPartition partition) {
@@ -163,21 +191,11 @@ final class SharedRead implements StreamedRead<SubscribeReply> {
         hasNewPartitions = true;
     }
 
-    private void release(Duty duty) {
-        drop(duty);
-        member.released(List.of(duty));
-    }
-
-    private void fenced(Duty duty, long byEpoch) {
-        drop(duty);
-        member.fenced(duty, byEpoch);
-    }
-
-    private void drop(Duty duty) {
-        ended.merge(number(duty), duty.epoch(), Math::max);
-        SharedPartition gone = claimed.remove(number(duty));
-        if (gone != null) {
-            subscription.remove(gone.reader());
+    private void track(SharedPartition partition) {
+        if (partition.awaitsCommit()) {
+            uncommitted.add(partition);
+        } else {
+            uncommitted.remove(partition);
         }
     }
 
@@ -190,97 +208,127 @@ final class SharedRead implements StreamedRead<SubscribeReply> {
         var unused = timers.schedule(() -> post(event), millis, TimeUnit.MILLISECONDS);
     }
 
-    private void claim(ByteString memberId, List<Duty> duties) {
-        if (duties.isEmpty()) {
-            unclaimedSinceNanos = null;
-        } else if (!isClaiming) {
-            isClaiming = true;
-            var unused = group.claim(memberId, duties)
-                    .thenAccept(results -> post(() -> {
-                        for (int i = 0; i < duties.size(); i++) {
-                            onClaimed(duties.get(i), results.get(i));
-                        }
-                        postAfter(CLAIM_RETRY_MILLIS, () -> isClaiming = false);
-                    }));
+    private void claim(ByteString memberId) {
+        if (isClaiming) {
+            return;
         }
+        List<AssignedPartition> partitions =
+                ownership.unclaimed().stream().filter(group::isOfTopic).toList();
+        if (partitions.isEmpty()) {
+            unclaimedSinceNanos = null;
+            return;
+        }
+        isClaiming = true;
+        partitions.forEach(ownership::claiming);
+        var unused = group.claim(memberId, partitions)
+                .thenAccept(results -> post(() -> {
+                    for (int i = 0; i < partitions.size(); i++) {
+                        if (ownership.isClaiming(partitions.get(i))) {
+                            onClaimed(partitions.get(i), results.get(i));
+                        }
+                    }
+                    postAfter(CLAIM_RETRY_MILLIS, () -> isClaiming = false);
+                }));
     }
 
-    /** The same update drops the partition again if it was revoked or lost meanwhile. */
-    private void onClaimed(Duty duty, PositionResult result) {
-        if (isOwned(duty, result)) {
+    private void onClaimed(AssignedPartition assigned, PositionResult result) {
+        if (isOwned(assigned, result)) {
             SharedPartition partition = new SharedPartition(
-                    duty,
+                    assigned,
                     Progress.parse(result.getPosition(), result.getMetadata()).within(result.getLogEnd()));
-            claimed.put(number(duty), partition);
+            Runnable endWatch = group.watchCommits(assigned, offset -> {
+                commits.merge(partition, offset, Math::max);
+                wake.run();
+            });
+            claimed.put(partition.number(), new Watched(partition, endWatch));
+            ownership.claimed(assigned, partition);
             read(partition);
         } else {
+            ownership.retry(assigned);
             unclaimedSinceNanos = Objects.requireNonNullElse(unclaimedSinceNanos, nanos.getAsLong());
-            unclaimedReason = "Cannot claim partition " + number(duty) + " yet: "
+            unclaimedReason = "Cannot claim partition " + assigned.partition().partition() + " yet: "
                     + result.getError().getMessage();
         }
     }
 
     /** Returns whether a result confirms the ownership. Drops a partition that has a newer owner. */
-    private boolean isOwned(Duty duty, PositionResult result) {
+    private boolean isOwned(AssignedPartition assigned, PositionResult result) {
         if (result.hasError()) {
-            var unused = isFenced(duty, FaultCodec.decode(result.getError()));
+            var unused = isFenced(assigned, FaultCodec.decode(result.getError()));
             return false;
         }
-        if (result.getOwnerEpoch() > duty.epoch()) {
-            fenced(duty, result.getOwnerEpoch());
+        if (result.getOwnerEpoch() > assigned.epoch()) {
+            ownership.fenced(assigned, result.getOwnerEpoch());
         }
-        return result.getOwnerEpoch() == duty.epoch();
+        return result.getOwnerEpoch() == assigned.epoch();
     }
 
-    private boolean isFenced(Duty duty, Fault fault) {
+    private boolean isFenced(AssignedPartition assigned, Fault fault) {
         if (fault.code() == ErrorCode.FENCED) {
-            fenced(duty, fault.detail() instanceof Fault.Owner owner ? owner.epoch() : duty.epoch());
+            ownership.fenced(assigned, fault.detail() instanceof Fault.Owner owner ? owner.epoch() : assigned.epoch());
         }
         return fault.code() == ErrorCode.FENCED;
     }
 
-    /** Polls while any position is uncommitted: often if the stream waits for commits and they arrive, and otherwise rarely. */
-    private void pollCommits() {
-        if (isPolling) {
-            return;
+    private void takeCommits() {
+        int records = 0;
+        for (SharedPartition each : List.copyOf(commits.keySet())) {
+            records += committed(each, Objects.requireNonNull(commits.remove(each)));
+            pollNanos = LONGEST_POLL.toNanos();
         }
-        List<SharedPartition> open =
-                claimed.values().stream().filter(SharedPartition::awaitsCommit).toList();
+        window.committed(records, nanos.getAsLong());
+    }
+
+    /** Notes a committed offset, and returns the number of records that it adds. */
+    private int committed(SharedPartition partition, long offset) {
+        if (!isClaimed(partition)) {
+            return 0;
+        }
+        int records = partition.committed(offset);
+        track(partition);
+        return records;
+    }
+
+    /** Polls while any position is uncommitted: often if the stream waits for commits that only polls find, and otherwise rarely. */
+    private void schedulePoll() {
+        if (uncommitted.isEmpty()) {
+            inProgress = Map.of();
+        } else if (!isPolling) {
+            isPolling = true;
+            postAfter(TimeUnit.NANOSECONDS.toMillis(pollNanos), this::poll);
+        }
+    }
+
+    private void poll() {
+        List<SharedPartition> open = List.copyOf(uncommitted);
         long now = nanos.getAsLong();
-        inProgress =
-                open.stream().collect(Collectors.toMap(each -> each.duty().partition(), each -> each.inProgress(now)));
-        if (open.isEmpty()) {
-            return;
+        inProgress = open.stream()
+                .collect(Collectors.toMap(each -> each.assigned().partition(), each -> each.inProgress(now)));
+        isPolling = !open.isEmpty();
+        if (isPolling) {
+            var unused = group.positions(
+                            open.stream().map(SharedPartition::assigned).toList())
+                    .thenAccept(results -> post(() -> onPolled(open, results)));
         }
-        isPolling = true;
-        var unused = group.positions(open.stream().map(SharedPartition::duty).toList())
-                .thenAccept(results -> post(() -> onPolled(open, results)));
     }
 
     private void onPolled(List<SharedPartition> open, List<PositionResult> results) {
-        boolean isWaiting = 2 * room() <= maxUncommitted || open.stream().anyMatch(SharedPartition::isRevoked);
-        boolean hasAdvanced = false;
+        boolean isWaiting = window.isHalfFull() || open.stream().anyMatch(SharedPartition::isRevoked);
+        int records = 0;
         for (int i = 0; i < open.size(); i++) {
             SharedPartition each = open.get(i);
-            if (each.equals(claimed.get(number(each.duty()))) && isOwned(each.duty(), results.get(i))) {
-                hasAdvanced |= each.committed(results.get(i).getPosition());
+            if (isClaimed(each) && isOwned(each.assigned(), results.get(i))) {
+                records += committed(each, results.get(i).getPosition());
             }
         }
-        pollNanos = isWaiting && hasAdvanced ? Math.max(POLLS.firstNanos(), pollNanos / 8) : POLLS.after(pollNanos);
-        postAfter(TimeUnit.NANOSECONDS.toMillis(pollNanos), () -> isPolling = false);
-    }
-
-    /** Returns how many more records may be sent. */
-    private int room() {
-        return maxUncommitted
-                - claimed.values().stream()
-                        .mapToInt(SharedPartition::uncommitted)
-                        .sum();
+        window.committed(records, nanos.getAsLong());
+        pollNanos = isWaiting && records > 0 ? Math.max(POLLS.firstNanos(), pollNanos / 8) : POLLS.after(pollNanos);
+        isPolling = false;
     }
 
     @Override
     public @Nullable SubscribeReply response(LongPredicate mayHold) {
-        messages().limitTo(Math.min(room(), Math.max(1, maxUncommitted / RESPONSES_IN_FLIGHT)));
+        messages().limitTo(window.responseRecords());
         SubscribeReply records = subscription.response(mayHold);
         boolean areStopsDue = stopsDueNanos != null && nanos.getAsLong() - stopsDueNanos >= 0;
         if (records == null && !heartbeat.isDue() && !areStopsDue) {
@@ -291,9 +339,13 @@ final class SharedRead implements StreamedRead<SubscribeReply> {
         SubscribeResponse.Builder response = reply.rest().toBuilder();
         long now = nanos.getAsLong();
         for (WireRecords.Run run : reply.records().runs()) {
-            Objects.requireNonNull(claimed.get(run.partition())).sent(run.end(), run.records(), now);
+            claimed(run.partition()).sent(run.end(), run.records(), now);
+            window.sent(run.records(), now);
         }
-        pollCommits();
+        for (CommitPart position : reply.rest().getPositionsList()) {
+            track(claimed(position.getPartition()));
+        }
+        schedulePoll();
         if (records == null) {
             addWarnings(response, now);
         }
@@ -304,24 +356,21 @@ final class SharedRead implements StreamedRead<SubscribeReply> {
     }
 
     private void addStops(SubscribeResponse.Builder response, long now) {
-        List<String> reasons = claimed.values().stream()
-                .map(SharedPartition::stopReason)
-                .filter(Objects::nonNull)
-                .limit(MAX_NAMED_STOPS)
-                .toList();
+        List<String> reasons =
+                stopReasons.values().stream().limit(MAX_NAMED_STOPS).toList();
         response.addAllWarnings(reasons);
         stopsDueNanos = reasons.isEmpty() ? null : Long.valueOf(now + WARNING_NANOS);
     }
 
     private void addWarnings(SubscribeResponse.Builder response, long now) {
-        if (room() == 0) {
-            response.addWarnings("The stream is paused, because " + maxUncommitted
+        if (window.responseRecords() == 0) {
+            response.addWarnings("The stream is paused, because " + window.uncommitted()
                     + " records are not committed (max_uncommitted). Commit the positions of each response.");
         }
-        claimed.values().stream()
+        uncommitted.stream()
                 .filter(each -> each.isRevokedFor(now, WARNING_NANOS))
                 .findFirst()
-                .ifPresent(each -> response.addWarnings("Partition " + number(each.duty())
+                .ifPresent(each -> response.addWarnings("Partition " + each.number()
                         + " cannot move to another member until its last position is committed."));
         if (now - member.confirmedNanos() > WARNING_NANOS) {
             response.addWarnings(
@@ -334,7 +383,17 @@ final class SharedRead implements StreamedRead<SubscribeReply> {
 
     @Override
     public boolean wantsFetch() {
-        return subscription.partitionCount() > 0 && room() > 0;
+        return subscription.partitionCount() > 0 && window.responseRecords() > 0;
+    }
+
+    @Override
+    public boolean isCommitted() {
+        return true;
+    }
+
+    @Override
+    public boolean hasBacklog() {
+        return subscription.hasBacklog();
     }
 
     @Override
@@ -355,8 +414,8 @@ final class SharedRead implements StreamedRead<SubscribeReply> {
     @Override
     public boolean take(SliceFetch fetch, FetchResponse answer) {
         return subscription.take(fetch, answer, (reader, fault) -> {
-            SharedPartition partition = Objects.requireNonNull(claimed.get(reader.number()));
-            return isFenced(partition.duty(), fault) || stopIfOutOfRange(partition, fault);
+            SharedPartition partition = claimed(reader.number());
+            return isFenced(partition.assigned(), fault) || stopIfOutOfRange(partition, fault);
         });
     }
 
@@ -365,8 +424,9 @@ final class SharedRead implements StreamedRead<SubscribeReply> {
             return false;
         }
         subscription.remove(partition.reader());
-        partition.stop(
-                "Partition " + number(partition.duty()) + " is stopped until the group is reset: " + fault.message());
+        stopReasons.put(
+                partition.number(),
+                "Partition " + partition.number() + " is stopped until the group is reset: " + fault.message());
         stopsDueNanos = nanos.getAsLong();
         return true;
     }

@@ -38,6 +38,11 @@ interface StreamedRead<R> {
         return false;
     }
 
+    /** Whether each response causes a commit, so that a backlog is sent in larger ones. */
+    default boolean isCommitted() {
+        return false;
+    }
+
     /** Returns how often {@link #response} is called while a fetch waits; 0: never. */
     default long tickMillis() {
         return 0;

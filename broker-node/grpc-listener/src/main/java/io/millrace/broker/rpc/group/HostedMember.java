@@ -10,11 +10,12 @@ import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.error.ErrorCode;
-import io.millrace.member.Duty;
+import io.millrace.member.AssignedPartition;
 import io.millrace.member.GroupMember;
 import io.millrace.member.InProgress;
 import io.millrace.member.MemberSettings;
@@ -35,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
@@ -53,6 +55,7 @@ public final class HostedMember {
     public record Host(
             Core core,
             PositionService positions,
+            CommitWatches commits,
             @Nullable Forwarding forwarding,
             Executor blocking,
             ScheduledExecutorService timers,
@@ -64,6 +67,8 @@ public final class HostedMember {
     private final Topic topic;
     private final ByteString topicId;
     private final SubscribeRequest request;
+    private final QualifiedName groupName;
+    private final QualifiedName topicName;
     private final Context client = Context.current().fork();
 
     /** Must be created in the handler of the client's call. */
@@ -73,6 +78,8 @@ public final class HostedMember {
         this.topic = topic;
         this.topicId = IdBytes.of(topic.id());
         this.request = request;
+        this.groupName = Callers.current().qualify(request.getGroup());
+        this.topicName = Callers.current().qualify(topic.name());
     }
 
     /** Returns a member that is not started yet. */
@@ -99,8 +106,21 @@ public final class HostedMember {
                 host.random());
     }
 
-    public boolean isOfTopic(Duty duty) {
-        return duty.topicId().equals(topicId);
+    public boolean isOfTopic(AssignedPartition assigned) {
+        return assigned.topicId().equals(topicId);
+    }
+
+    /**
+     * Reports the offsets that Commit calls at this broker store for a partition. Returns what ends the watch.
+     *
+     * @param onCommit must not block
+     */
+    public Runnable watchCommits(AssignedPartition assigned, LongConsumer onCommit) {
+        return host.commits()
+                .add(
+                        new CommitWatches.Key(
+                                groupName, topicName, assigned.partition().partition(), assigned.epoch()),
+                        onCommit);
     }
 
     /** Throws if the topic was deleted. A member without partitions has no fetch that would report it. */
@@ -111,16 +131,16 @@ public final class HostedMember {
     }
 
     /** Claims partitions, and returns their positions in the same order. */
-    public CompletableFuture<List<PositionResult>> claim(ByteString memberId, List<Duty> duties) {
+    public CompletableFuture<List<PositionResult>> claim(ByteString memberId, List<AssignedPartition> partitions) {
         ClaimRequest.Builder claim =
                 ClaimRequest.newBuilder().setGroup(request.getGroup()).setMemberId(memberId);
-        duties.forEach(duty -> claim.addParts(ClaimPart.newBuilder()
+        partitions.forEach(assigned -> claim.addParts(ClaimPart.newBuilder()
                 .setTopic(topic.name())
-                .setPartition(duty.partition().partition())
-                .setOwnerEpoch(duty.epoch())));
+                .setPartition(assigned.partition().partition())
+                .setOwnerEpoch(assigned.epoch())));
         return call(() -> host.positions().claimAtLeaders(claim.build()))
-                .thenCompose(claims -> positions(duties).thenApply(positions -> unlessRefused(claims, positions)))
-                .exceptionally(failure -> failed(duties, failure));
+                .thenCompose(claims -> positions(partitions).thenApply(positions -> unlessRefused(claims, positions)))
+                .exceptionally(failure -> failed(partitions, failure));
     }
 
     private static List<PositionResult> unlessRefused(ClaimResponse claims, List<PositionResult> positions) {
@@ -134,13 +154,13 @@ public final class HostedMember {
     }
 
     /** Returns the committed positions of these partitions, in the same order. */
-    public CompletableFuture<List<PositionResult>> positions(List<Duty> duties) {
+    public CompletableFuture<List<PositionResult>> positions(List<AssignedPartition> partitions) {
         FetchPositionsRequest.Builder query =
                 FetchPositionsRequest.newBuilder().setGroup(request.getGroup()).setTopic(topic.name());
-        duties.forEach(duty -> query.addPartitions(duty.partition().partition()));
+        partitions.forEach(assigned -> query.addPartitions(assigned.partition().partition()));
         return call(() -> host.positions().fetchAtLeaders(query.build()))
                 .thenApply(FetchPositionsResponse::getResultsList)
-                .exceptionally(failure -> failed(duties, failure));
+                .exceptionally(failure -> failed(partitions, failure));
     }
 
     private <A> CompletableFuture<A> call(Supplier<CompletableFuture<A>> work) {
@@ -150,9 +170,9 @@ public final class HostedMember {
                 .whenComplete((result, failure) -> limited.close());
     }
 
-    private List<PositionResult> failed(List<Duty> duties, Throwable failure) {
+    private List<PositionResult> failed(List<AssignedPartition> partitions, Throwable failure) {
         ErrorDetail error = host.errors().detail(Waiting.faultOf(failure, topic.resource()));
         return Collections.nCopies(
-                duties.size(), PositionResult.newBuilder().setError(error).build());
+                partitions.size(), PositionResult.newBuilder().setError(error).build());
     }
 }

@@ -1,6 +1,7 @@
 package io.millrace.broker.rpc.group;
 
 import io.grpc.stub.StreamObserver;
+import io.millrace.broker.access.Caller;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.fetch.Fetches;
 import io.millrace.broker.forward.Forwarding;
@@ -44,13 +45,16 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
     private final Positions positions;
     private final Partitions partitions;
     private final @Nullable Forwarding forwarding;
+    private final CommitWatches commits;
     private final Errors errors;
     private final Deadlines deadlines;
 
-    public PositionService(Core core, @Nullable Forwarding forwarding, Errors errors, Deadlines deadlines) {
+    public PositionService(
+            Core core, @Nullable Forwarding forwarding, CommitWatches commits, Errors errors, Deadlines deadlines) {
         this.positions = core.groups().positions();
         this.partitions = core.partitions();
         this.forwarding = forwarding;
+        this.commits = commits;
         this.errors = errors;
         this.deadlines = deadlines;
     }
@@ -108,7 +112,11 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
 
     @Override
     public void commit(CommitRequest request, StreamObserver<CommitResponse> responses) {
-        Unary.answerLater(responses, errors, () -> wherever(SplitCalls.COMMIT, request, this::commit));
+        Unary.answerLater(responses, errors, () -> {
+            Caller caller = Callers.current();
+            return wherever(SplitCalls.COMMIT, request, this::commit)
+                    .thenApply(response -> commits.report(caller, request, response));
+        });
     }
 
     private CommitResponse commit(CommitRequest request) {

@@ -3,7 +3,7 @@ package io.millrace.broker.rpc.fetch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.millrace.member.Duty;
+import io.millrace.member.AssignedPartition;
 import io.millrace.member.PartitionId;
 import io.millrace.member.Progress;
 import java.util.concurrent.TimeUnit;
@@ -14,15 +14,16 @@ final class SharedPartitionTest {
 
     @Test
     void aRevokedPartitionWaitsForItsCommitUnlessATimeoutIsSet() {
-        SharedPartition partition =
-                new SharedPartition(new Duty(new PartitionId("t", 0), ByteString.EMPTY, 1, false), Progress.at(0));
+        SharedPartition partition = new SharedPartition(
+                new AssignedPartition(new PartitionId("t", 0), ByteString.EMPTY, 1, false), Progress.at(0));
         partition.reader().readUpTo(10, 0);
+        partition.sent(10, 7, 0);
         partition.revoke(0);
 
         assertThat(partition.mayRelease(DAY_NANOS, 0)).isFalse();
         assertThat(partition.mayRelease(DAY_NANOS - 1, DAY_NANOS)).isFalse();
         assertThat(partition.mayRelease(DAY_NANOS, DAY_NANOS)).isTrue();
-        assertThat(partition.committed(10)).isTrue();
+        assertThat(partition.committed(10)).isEqualTo(7);
         assertThat(partition.mayRelease(1, 0)).isTrue();
     }
 }

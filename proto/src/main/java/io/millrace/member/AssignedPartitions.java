@@ -13,14 +13,14 @@ import java.util.stream.Collectors;
  * a fence can revoke a partition. Late and duplicate messages have no effect, because the epochs identify them. It uses
  * no threads or connections; for one thread at a time.
  */
-final class Duties {
+final class AssignedPartitions {
     private record Key(ByteString topicId, int partition) {
-        static Key of(Duty duty) {
-            return new Key(duty.topicId(), duty.partition().partition());
+        static Key of(AssignedPartition assigned) {
+            return new Key(assigned.topicId(), assigned.partition().partition());
         }
     }
 
-    private final Map<Key, Duty> owned = new LinkedHashMap<>();
+    private final Map<Key, AssignedPartition> owned = new LinkedHashMap<>();
 
     /** The epochs under which partitions were released or lost; they are never accepted again. */
     private final Map<Key, Long> past = new HashMap<>();
@@ -29,10 +29,11 @@ final class Duties {
      * Processes the response to a Hello, which contained all owned partitions. Partitions that are missing in the
      * response are lost. Earlier revocations are cancelled.
      */
-    void welcome(Collection<Duty> still) {
-        Map<Key, Duty> confirmed = still.stream().collect(Collectors.toMap(Key::of, each -> each, (a, b) -> b));
-        for (Duty each : List.copyOf(owned.values())) {
-            Duty known = confirmed.get(Key.of(each));
+    void welcome(Collection<AssignedPartition> still) {
+        Map<Key, AssignedPartition> confirmed =
+                still.stream().collect(Collectors.toMap(Key::of, each -> each, (a, b) -> b));
+        for (AssignedPartition each : List.copyOf(owned.values())) {
+            AssignedPartition known = confirmed.get(Key.of(each));
             if (known != null && known.isSameAs(each)) {
                 owned.put(Key.of(each), each.revoked(false));
             } else {
@@ -41,9 +42,9 @@ final class Duties {
         }
     }
 
-    void assign(Collection<Duty> given) {
-        for (Duty each : given) {
-            Duty present = owned.get(Key.of(each));
+    void assign(Collection<AssignedPartition> given) {
+        for (AssignedPartition each : given) {
+            AssignedPartition present = owned.get(Key.of(each));
             long before = Math.max(past.getOrDefault(Key.of(each), -1L), present == null ? -1 : present.epoch() - 1);
             if (each.epoch() > before) {
                 owned.put(Key.of(each), each.revoked(false));
@@ -51,21 +52,21 @@ final class Duties {
         }
     }
 
-    void revoke(Collection<Duty> taken) {
-        for (Duty each : taken) {
+    void revoke(Collection<AssignedPartition> taken) {
+        for (AssignedPartition each : taken) {
             owned.computeIfPresent(
                     Key.of(each), (key, present) -> present.isSameAs(each) ? present.revoked(true) : present);
         }
     }
 
     /** Removes a partition that was released or fenced. Returns false if the member did not own it any more. */
-    boolean end(Duty duty) {
-        Duty present = owned.get(Key.of(duty));
-        if (present == null || !present.isSameAs(duty)) {
+    boolean end(AssignedPartition assigned) {
+        AssignedPartition present = owned.get(Key.of(assigned));
+        if (present == null || !present.isSameAs(assigned)) {
             return false;
         }
-        owned.remove(Key.of(duty));
-        past.merge(Key.of(duty), duty.epoch(), Math::max);
+        owned.remove(Key.of(assigned));
+        past.merge(Key.of(assigned), assigned.epoch(), Math::max);
         return true;
     }
 
@@ -74,7 +75,7 @@ final class Duties {
         List.copyOf(owned.values()).forEach(this::end);
     }
 
-    List<Duty> all() {
+    List<AssignedPartition> all() {
         return List.copyOf(owned.values());
     }
 }

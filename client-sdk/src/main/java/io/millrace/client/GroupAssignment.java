@@ -2,14 +2,15 @@ package io.millrace.client;
 
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
-import io.millrace.member.Duty;
+import io.millrace.member.AssignedPartition;
 import io.millrace.member.GroupMember;
+import io.millrace.member.GroupMemberStatus;
+import io.millrace.member.PartitionId;
+import io.millrace.member.PartitionOwnership;
 import io.millrace.member.Progress;
-import io.millrace.member.Standing;
 import io.millrace.time.Time;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -23,9 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The partitions that a group assigns to this member. A partition goes through the states CLAIMING → READING → ENDING,
- * and is then released. It returns from ENDING to READING if the coordinator cancels the revocation. A partition that
- * is fenced is dropped from any state.
+ * The partitions that a group assigns to this member. It carries out the decisions of a {@link PartitionOwnership}, and
+ * commits the progress.
  *
  * <p>A member that is cut off does not learn that it was replaced. So a partition's records are processed only within a
  * session timeout after the coordinator or the partition's leader has confirmed the ownership. A commit is such a
@@ -34,8 +34,8 @@ import org.slf4j.LoggerFactory;
  * <p>Owned by the reader's thread. Claims and commits block while a shard has no leader. They run on another thread and
  * return their results as orders, so that the other partitions continue.
  */
-final class GroupAllotment implements PartitionSource {
-    private static final Logger LOG = LoggerFactory.getLogger(GroupAllotment.class);
+final class GroupAssignment implements PartitionSource {
+    private static final Logger LOG = LoggerFactory.getLogger(GroupAssignment.class);
 
     /**
      * Timeout of a claim. Partitions without a response are claimed again later; the other partitions of the call wait
@@ -46,12 +46,6 @@ final class GroupAllotment implements PartitionSource {
     private static final long COMMIT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-
-    private enum State {
-        CLAIMING,
-        READING,
-        ENDING
-    }
 
     /** The progress of a partition, in the form in which it is committed. */
     private record Mark(long position, String metadata) {
@@ -66,9 +60,9 @@ final class GroupAllotment implements PartitionSource {
     }
 
     private static final class Share {
-        private final Duty duty;
-        private State state = State.CLAIMING;
-        private Mark committed = new Mark(-1, "");
+        private final AssignedPartition assigned;
+        private final TopicPartition partition;
+        private Mark committed;
 
         /** When the last claim or commit was sent that the leader accepted, by the clock of sessions. */
         private long confirmedNanos;
@@ -79,9 +73,11 @@ final class GroupAllotment implements PartitionSource {
         private boolean isHeld;
         private boolean hasWarned;
 
-        Share(Duty duty, long claimedNanos) {
+        Share(AssignedPartition assigned, Mark committed, long claimedNanos) {
+            this.partition = partition(assigned);
+            this.committed = committed;
             this.confirmedNanos = claimedNanos;
-            this.duty = duty;
+            this.assigned = assigned;
         }
     }
 
@@ -96,9 +92,13 @@ final class GroupAllotment implements PartitionSource {
     private final long commitNanos;
     private final Time time;
     private final LongSupplier nanos;
-    private final Map<TopicPartition, Share> shares = new TreeMap<>();
+    private final PartitionOwnership<Share> ownership;
     private final Map<TopicPartition, OffsetOutOfRangeException> stopped = new ConcurrentHashMap<>();
     private boolean isCommitting;
+
+    /** Whether this round has found a partition that needs a commit now. */
+    private boolean isUrgent;
+
     private long nextCommitNanos;
     private long nextClaimNanos;
 
@@ -115,7 +115,7 @@ final class GroupAllotment implements PartitionSource {
      * @param orders runs a task on the reader's thread soon
      * @param mayLose whether to continue if retention has passed a position
      */
-    GroupAllotment(
+    GroupAssignment(
             String group,
             Consumer consumer,
             Positions positions,
@@ -132,6 +132,7 @@ final class GroupAllotment implements PartitionSource {
         this.positions = positions;
         this.handling = handling;
         this.member = member;
+        this.ownership = new PartitionOwnership<>(new Readers(), member);
         this.calls = calls;
         this.orders = orders;
         this.mayLose = mayLose;
@@ -145,26 +146,27 @@ final class GroupAllotment implements PartitionSource {
 
     @Override
     public long round() {
-        long confirmedNanos = member.confirmedNanos(); // before the standing, which is then at least as new
-        Standing standing = member.standing();
-        Fault ended = standing.ended();
+        long confirmedNanos = member.confirmedNanos(); // before the status, which is then at least as new
+        GroupMemberStatus status = member.status();
+        Fault ended = status.ended();
         if (ended != null) {
             throw Failures.of(ended, null);
         }
-        Map<TopicPartition, Duty> duties = duties(standing);
-        dropLost(duties);
-        boolean isUrgent = false;
+        ownership.assign(status.partitions());
+        isUrgent = false;
         long untilCheck = Long.MAX_VALUE;
         long sessionNow = time.nanos();
-        for (Map.Entry<TopicPartition, Share> each : List.copyOf(shares.entrySet())) {
-            Duty duty = duties.remove(each.getKey());
-            if (duty != null && each.getValue().state != State.CLAIMING) {
-                untilCheck = Math.min(untilCheck, confirm(each.getKey(), each.getValue(), confirmedNanos, sessionNow));
-                isUrgent |= each.getValue().isDoubtful;
-                isUrgent |= direct(each.getKey(), each.getValue(), duty.revoked(), sessionNow);
+        for (Share share : ownership.readers()) {
+            untilCheck = Math.min(untilCheck, confirm(share, confirmedNanos, sessionNow));
+            isUrgent |= share.isDoubtful;
+        }
+        ownership.update();
+        for (Share share : ownership.readers()) {
+            if (!ownership.isRevoked(share.assigned.partition())) {
+                holdIfUnconfirmed(share, sessionNow);
             }
         }
-        boolean isClaimDue = take(standing, duties);
+        boolean isClaimDue = startClaims(status);
         long now = nanos.getAsLong();
         if (isUrgent && nextUrgentNanos - nextCommitNanos < 0) {
             nextCommitNanos = nextUrgentNanos;
@@ -180,56 +182,49 @@ final class GroupAllotment implements PartitionSource {
     }
 
     /** Extends the ownership of a partition to its last confirmation. Returns when to check it again. */
-    private long confirm(TopicPartition partition, Share share, long byCoordinatorNanos, long now) {
+    private long confirm(Share share, long byCoordinatorNanos, long now) {
         long confirmed = byCoordinatorNanos - share.confirmedNanos > 0 ? byCoordinatorNanos : share.confirmedNanos;
         long session = member.sessionNanos();
         if (confirmed + session != share.ownedUntilNanos) {
             share.ownedUntilNanos = confirmed + session;
-            handling.ownedUntil(partition, share.ownedUntilNanos);
+            handling.ownedUntil(share.partition, share.ownedUntilNanos);
         }
         long left = share.ownedUntilNanos - now;
         share.isDoubtful = left <= session / 2;
         return left <= 0 ? Long.MAX_VALUE : share.isDoubtful ? left : left - session / 2;
     }
 
-    private static Map<TopicPartition, Duty> duties(Standing standing) {
-        Map<TopicPartition, Duty> duties = new TreeMap<>();
-        standing.duties().forEach(each -> duties.put(partition(each), each));
-        return duties;
-    }
-
     /** Drops the partitions that the member does not own any more. */
     void dropLost() {
-        dropLost(duties(member.standing()));
+        ownership.assign(member.status().partitions());
     }
 
-    private void dropLost(Map<TopicPartition, Duty> duties) {
-        for (Map.Entry<TopicPartition, Share> each : List.copyOf(shares.entrySet())) {
-            Duty duty = duties.get(each.getKey());
-            if (duty == null || !duty.isSameAs(each.getValue().duty)) {
-                drop(each.getKey());
+    private @Nullable Share share(TopicPartition partition) {
+        return ownership.reader(new PartitionId(partition.topic(), partition.partition()));
+    }
+
+    private static TopicPartition partition(AssignedPartition assigned) {
+        return new TopicPartition(
+                assigned.partition().topic(), assigned.partition().partition());
+    }
+
+    private final class Readers implements PartitionOwnership.Readers<Share> {
+        @Override
+        public void revoke(Share share) {
+            handling.retire(share.partition);
+            hold(share, true);
+        }
+
+        @Override
+        public boolean tryResume(Share share) {
+            TopicPartition partition = share.partition;
+            if (!handling.isQuiet(partition)) {
+                return false;
             }
-        }
-    }
-
-    private static TopicPartition partition(Duty duty) {
-        return new TopicPartition(duty.partition().topic(), duty.partition().partition());
-    }
-
-    /**
-     * Continues a partition, or prepares its release. Returns true if only a commit is missing before it can be
-     * released.
-     */
-    private boolean direct(TopicPartition partition, Share share, boolean isRevoked, long sessionNow) {
-        if (isRevoked && share.state == State.READING) {
-            handling.retire(partition);
-            share.state = State.ENDING;
-        }
-        if (share.state == State.ENDING && !isRevoked && handling.isQuiet(partition)) {
             Progress progress = progress(partition);
-            handling.open(partition, progress, progress.position());
-            handling.ownedUntil(partition, share.ownedUntilNanos);
             long position = progress.position();
+            handling.open(partition, progress, position);
+            handling.ownedUntil(partition, share.ownedUntilNanos);
             consumer.seek(partition, position);
             if (stopped.remove(partition) != null) {
                 consumer.suspend(partition, false);
@@ -238,92 +233,87 @@ final class GroupAllotment implements PartitionSource {
                     partition,
                     new ClaimedPosition(
                             position,
-                            share.duty.epoch(),
+                            share.assigned.epoch(),
                             share.logStart,
                             consumer.knownEnd(partition),
                             position,
                             Math.max(position, share.logStart)));
-            share.state = State.READING;
-        }
-        boolean isHeld = share.state == State.ENDING || share.ownedUntilNanos - sessionNow <= 0;
-        if (isHeld != share.isHeld) {
-            share.isHeld = isHeld;
-            consumer.hold(partition, isHeld);
-            if (isHeld && share.state == State.READING) {
-                LOG.warn(
-                        "Suspended partition {}: no broker has confirmed within the session timeout that this member of"
-                                + " group {} still owns it",
-                        partition,
-                        group);
-            }
-        }
-        if (share.state != State.ENDING || !isRevoked || !handling.isQuiet(partition)) {
-            return false;
-        }
-        if (Mark.of(progress(partition)).replaces(share.committed)) {
             return true;
         }
-        drop(partition);
-        member.released(List.of(share.duty));
-        return false;
+
+        @Override
+        public boolean mayRelease(Share share) {
+            if (!handling.isQuiet(share.partition)) {
+                return false;
+            }
+            boolean needsCommit = Mark.of(progress(share.partition)).replaces(share.committed);
+            isUrgent |= needsCommit;
+            return !needsCommit;
+        }
+
+        /** Running handlers may finish, but their results are ignored. */
+        @Override
+        public void drop(Share share) {
+            stopped.remove(share.partition);
+            handling.drop(share.partition);
+            consumer.drop(share.partition);
+        }
+    }
+
+    private void holdIfUnconfirmed(Share share, long sessionNow) {
+        boolean isUnconfirmed = share.ownedUntilNanos - sessionNow <= 0;
+        if (isUnconfirmed && !share.isHeld) {
+            LOG.warn(
+                    "Suspended partition {}: no broker has confirmed within the session timeout that this member of"
+                            + " group {} still owns it",
+                    share.partition,
+                    group);
+        }
+        hold(share, isUnconfirmed);
+    }
+
+    private void hold(Share share, boolean isHeld) {
+        if (isHeld != share.isHeld) {
+            share.isHeld = isHeld;
+            consumer.hold(share.partition, isHeld);
+        }
     }
 
     private Progress progress(TopicPartition partition) {
         return handling.progress(partition, consumer.readTo(partition));
     }
 
-    /** Drops a partition. Running handlers may finish, but their results are ignored. */
-    private void drop(TopicPartition partition) {
-        Share gone = shares.remove(partition);
-        stopped.remove(partition);
-        if (gone != null && gone.state != State.CLAIMING) {
-            handling.drop(partition);
-            consumer.drop(partition);
-        }
-    }
-
-    /**
-     * Claims new partitions, and releases those that were revoked before they were claimed. Returns true if partitions
-     * remain to be claimed.
-     */
-    private boolean take(Standing standing, Map<TopicPartition, Duty> fresh) {
-        Map<TopicPartition, Duty> claims = new LinkedHashMap<>();
-        List<Duty> unwanted = new ArrayList<>();
-        fresh.forEach((partition, duty) -> {
-            if (duty.revoked()) {
-                unwanted.add(duty);
-            } else if (handling.isQuiet(partition)) {
-                claims.put(partition, duty);
-            }
-        });
-        if (!unwanted.isEmpty()) {
-            member.released(unwanted);
-        }
+    /** Claims new partitions. Returns true if some have to wait for the pause after a failed claim. */
+    private boolean startClaims(GroupMemberStatus status) {
+        List<AssignedPartition> claims = ownership.unclaimed().stream()
+                .filter(each -> handling.isQuiet(partition(each)))
+                .toList();
         if (claims.isEmpty() || nanos.getAsLong() - nextClaimNanos < 0) {
             return !claims.isEmpty();
         }
-        claims.forEach((partition, duty) -> shares.put(partition, new Share(duty, time.nanos())));
-        calls.execute(() -> claim(standing, claims));
+        claims.forEach(ownership::claiming);
+        long sentNanos = time.nanos();
+        calls.execute(() -> claim(status, claims, sentNanos));
         return false;
     }
 
     // ---- on the thread for blocking calls
 
-    private void claim(Standing standing, Map<TopicPartition, Duty> claims) {
+    private void claim(GroupMemberStatus status, List<AssignedPartition> claims, long sentNanos) {
         Map<TopicPartition, ClaimedPosition> claimed = new TreeMap<>();
         Map<TopicPartition, MillraceException> refused = new TreeMap<>();
         Map<TopicPartition, Long> epochs = new TreeMap<>();
-        claims.forEach((partition, duty) -> epochs.put(partition, duty.epoch()));
+        claims.forEach(each -> epochs.put(partition(each), each.epoch()));
         MillraceException open =
-                positions.tryClaim(group, standing.member(), epochs, CALL_NANOS, claimed::put, refused::put);
+                positions.tryClaim(group, status.member(), epochs, CALL_NANOS, claimed::put, refused::put);
         if (open != null) {
             LOG.debug("Failed to claim some of the partitions {}; will retry", epochs.keySet(), open);
         }
         Map<TopicPartition, GroupPosition> known = positions.tryFind(group, claimed.keySet(), CALL_NANOS);
-        orders.execute(() -> claims.forEach((partition, duty) -> {
-            Share share = shares.get(partition);
-            if (share != null && share.duty.equals(duty)) {
-                onClaimed(partition, share, claimed.get(partition), known.get(partition), refused.get(partition));
+        orders.execute(() -> claims.forEach(each -> {
+            TopicPartition partition = partition(each);
+            if (ownership.isClaiming(each)) {
+                onClaimed(each, sentNanos, claimed.get(partition), known.get(partition), refused.get(partition));
             }
         }));
     }
@@ -350,22 +340,23 @@ final class GroupAllotment implements PartitionSource {
     // ---- on the reader's thread
 
     private void onClaimed(
-            TopicPartition partition,
-            Share share,
+            AssignedPartition assigned,
+            long sentNanos,
             @Nullable ClaimedPosition claimed,
             @Nullable GroupPosition known,
             @Nullable MillraceException refused) {
         if (claimed == null || known == null) {
-            shares.remove(partition);
             if (refused instanceof FencedException fence) {
-                member.fenced(share.duty, fence.ownerEpoch());
+                ownership.fenced(assigned, fence.ownerEpoch());
             } else {
+                ownership.retry(assigned);
                 nextClaimNanos = nanos.getAsLong() + RETRY_NANOS;
             }
             return;
         }
-        share.state = State.READING;
-        share.committed = new Mark(known.position(), known.metadata());
+        Share share = new Share(assigned, new Mark(known.position(), known.metadata()), sentNanos);
+        ownership.claimed(assigned, share);
+        TopicPartition partition = share.partition;
         Progress progress = Progress.parse(known.position(), known.metadata()).within(claimed.logEnd());
         boolean isStopped = claimed.lostRecords() > 0 && !mayLose;
         handling.open(partition, progress, isStopped ? claimed.lostFrom() : claimed.position());
@@ -400,19 +391,16 @@ final class GroupAllotment implements PartitionSource {
     private Map<TopicPartition, Mark> changed() {
         Map<TopicPartition, Mark> changed = new TreeMap<>();
         long behind = 0;
-        for (Map.Entry<TopicPartition, Share> each : shares.entrySet()) {
-            Share share = each.getValue();
-            if (share.state != State.CLAIMING) {
-                TopicPartition partition = each.getKey();
-                Progress progress = progress(partition);
-                Mark mark = Mark.of(progress);
-                warnIfCut(partition, share, progress);
-                behind += Math.max(0, consumer.knownEnd(partition) - mark.position());
-                if (mark.replaces(share.committed)) {
-                    changed.put(partition, mark);
-                } else if (share.isDoubtful) {
-                    changed.put(partition, share.committed);
-                }
+        for (Share share : ownership.readers()) {
+            TopicPartition partition = share.partition;
+            Progress progress = progress(partition);
+            Mark mark = Mark.of(progress);
+            warnIfCut(partition, share, progress);
+            behind += Math.max(0, consumer.knownEnd(partition) - mark.position());
+            if (mark.replaces(share.committed)) {
+                changed.put(partition, mark);
+            } else if (share.isDoubtful) {
+                changed.put(partition, share.committed);
             }
         }
         lag = behind;
@@ -432,10 +420,11 @@ final class GroupAllotment implements PartitionSource {
 
     private Map<TopicPartition, Positions.Commit> commits(Map<TopicPartition, Mark> marks) {
         Map<TopicPartition, Positions.Commit> commits = new TreeMap<>();
-        shares.forEach((partition, share) -> {
-            Mark mark = marks.get(partition);
-            if (mark != null) {
-                commits.put(partition, new Positions.Commit(mark.position(), share.duty.epoch(), -1, mark.metadata()));
+        marks.forEach((partition, mark) -> {
+            Share share = share(partition);
+            if (share != null) {
+                commits.put(
+                        partition, new Positions.Commit(mark.position(), share.assigned.epoch(), -1, mark.metadata()));
             }
         });
         return commits;
@@ -443,8 +432,8 @@ final class GroupAllotment implements PartitionSource {
 
     /** Called when a position was committed by other means. */
     void committed(TopicPartition partition, long position) {
-        Share share = shares.get(partition);
-        if (share != null && share.state != State.CLAIMING) {
+        Share share = share(partition);
+        if (share != null) {
             share.committed = Mark.of(Progress.at(position));
         }
     }
@@ -456,9 +445,9 @@ final class GroupAllotment implements PartitionSource {
             Map<TopicPartition, MillraceException> refused,
             long sentNanos) {
         commits.forEach((partition, commit) -> {
-            Share share = shares.get(partition);
+            Share share = share(partition);
             Mark mark = marks.get(partition);
-            if (share == null || mark == null || share.duty.epoch() != commit.ownerEpoch()) {
+            if (share == null || mark == null || share.assigned.epoch() != commit.ownerEpoch()) {
                 return;
             }
             if (done.contains(partition) || isOvertaken(refused.get(partition))) {
@@ -491,22 +480,21 @@ final class GroupAllotment implements PartitionSource {
                 partition,
                 fence.ownerEpoch(),
                 group);
-        drop(partition);
-        member.fenced(share.duty, fence.ownerEpoch());
+        ownership.fenced(share.assigned, fence.ownerEpoch());
     }
 
     @Override
     public boolean isSettled(MillraceException failure) {
         boolean isSettled = false;
-        for (Map.Entry<TopicPartition, Share> each : List.copyOf(shares.entrySet())) {
-            MillraceException why = each.getValue().state == State.CLAIMING ? null : consumer.failure(each.getKey());
+        for (Share share : List.copyOf(ownership.readers())) {
+            MillraceException why = consumer.failure(share.partition);
             if (why instanceof FencedException fence) {
-                onFenced(each.getKey(), each.getValue(), fence);
+                onFenced(share.partition, share, fence);
                 isSettled = true;
             } else if (why != null
                     && (why.code() == ErrorCode.UNKNOWN_TOPIC || why.code() == ErrorCode.UNKNOWN_PARTITION)) {
                 // The topic or partition was deleted; the coordinator will also report this.
-                drop(each.getKey());
+                ownership.retry(share.assigned);
                 nextClaimNanos = nanos.getAsLong() + CALL_NANOS;
                 isSettled = true;
             }
@@ -517,9 +505,9 @@ final class GroupAllotment implements PartitionSource {
     @Override
     public boolean stopOutOfRange() {
         int before = stopped.size();
-        shares.forEach((partition, share) -> {
-            if (share.state != State.CLAIMING
-                    && consumer.failure(partition) instanceof OffsetOutOfRangeException why
+        ownership.readers().forEach(share -> {
+            TopicPartition partition = share.partition;
+            if (consumer.failure(partition) instanceof OffsetOutOfRangeException why
                     && stopped.putIfAbsent(partition, why) == null) {
                 consumer.suspend(partition, true);
                 LOG.error(
@@ -548,7 +536,7 @@ final class GroupAllotment implements PartitionSource {
                 LOG.warn("Timed out waiting for a pending request of group {} during close", group);
             }
             dropLost();
-            shares.values().forEach(each -> each.isDoubtful = false);
+            ownership.readers().forEach(each -> each.isDoubtful = false);
             Map<TopicPartition, Mark> rest = changed();
             if (!rest.isEmpty()) {
                 MillraceException open = positions.tryCommit(

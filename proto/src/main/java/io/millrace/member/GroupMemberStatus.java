@@ -11,5 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param member the member id
  * @param ended why the membership has ended permanently; {@code null}: the client is a member, or is joining
  */
-public record Standing(
-        ByteString member, List<Duty> duties, @Nullable Fault ended) {}
+public record GroupMemberStatus(
+        ByteString member,
+        List<AssignedPartition> partitions,
+        @Nullable Fault ended) {}

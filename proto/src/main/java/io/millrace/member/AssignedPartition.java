@@ -10,22 +10,22 @@ import io.millrace.v1.OwnedPartition;
  * @param epoch the epoch under which the member owns the partition
  * @param revoked the member must finish the records that it has begun, commit, and release the partition
  */
-public record Duty(PartitionId partition, ByteString topicId, long epoch, boolean revoked) {
+public record AssignedPartition(PartitionId partition, ByteString topicId, long epoch, boolean revoked) {
 
-    static Duty of(OwnedPartition owned) {
-        return new Duty(
+    static AssignedPartition of(OwnedPartition owned) {
+        return new AssignedPartition(
                 new PartitionId(owned.getTopic(), owned.getPartition()),
                 owned.getTopicId(),
                 owned.getOwnerEpoch(),
                 false);
     }
 
-    Duty revoked(boolean is) {
-        return new Duty(partition, topicId, epoch, is);
+    AssignedPartition revoked(boolean is) {
+        return new AssignedPartition(partition, topicId, epoch, is);
     }
 
     /** Returns whether this is the same partition under the same epoch. */
-    public boolean isSameAs(Duty other) {
+    public boolean isSameAs(AssignedPartition other) {
         return epoch == other.epoch && partition.equals(other.partition) && topicId.equals(other.topicId);
     }
 
