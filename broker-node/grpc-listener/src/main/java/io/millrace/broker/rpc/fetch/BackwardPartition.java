@@ -39,6 +39,15 @@ final class BackwardPartition {
 
     private long windowOffsets = FIRST_WINDOW_OFFSETS;
     private long windowBytes;
+    private long windowRecords;
+
+    /** The value of {@link #unreadMillis} before the window. */
+    private long endMillis;
+
+    /** Where the last abandoned window stopped, and how many records it had read. */
+    private long abandonedOffset = Long.MAX_VALUE;
+
+    private long abandonedRecords;
 
     /** A match, with the number of unparsed records between it and the previous match or the start of the window. */
     record Match(SubscribedRecord record, long unparsedBefore) {
@@ -87,9 +96,14 @@ final class BackwardPartition {
 
     /** Returns the offsets to read next. The matches of the previous window must have been taken. */
     SubscribedPartition openWindow() {
+        if (abandonedOffset < end) {
+            windowOffsets = Math.min(windowOffsets, Math.max(abandonedRecords, (end - abandonedOffset) / 2));
+        }
         unreadEnd = Math.max(start, end - windowOffsets);
         windowOffsets = end - unreadEnd;
         windowBytes = 0;
+        windowRecords = 0;
+        endMillis = unreadMillis;
         return new SubscribedPartition(number, 0, unreadEnd, end);
     }
 
@@ -99,6 +113,7 @@ final class BackwardPartition {
             unreadMillis = timestampMillis;
         }
         windowBytes += bytes;
+        windowRecords++;
     }
 
     void add(Match match) {
@@ -115,6 +130,26 @@ final class BackwardPartition {
             unreadEnd = dropped.record().getOffset() + 1;
             unreadMillis = dropped.record().getTimestampMillis();
         }
+    }
+
+    /**
+     * Returns whether the window reaches much too far back. Windows grow in a gap of offsets, so the one that passes it
+     * can contain the whole log.
+     *
+     * @param next the offset up to which the window was read
+     */
+    boolean isWindowTooLarge(long next) {
+        return windowBytes > 4 * WINDOW_BYTES && end - next > 4 * windowRecords;
+    }
+
+    /** Drops the matches of the window. The next windows bisect the offsets that it has not read. */
+    void abandonWindow(long next) {
+        matches.clear();
+        resize(-heldBytes);
+        unreadEnd = end;
+        unreadMillis = endMillis;
+        abandonedOffset = next;
+        abandonedRecords = windowRecords;
     }
 
     void closeWindow() {
