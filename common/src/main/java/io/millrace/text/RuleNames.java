@@ -8,8 +8,9 @@ import org.jspecify.annotations.Nullable;
  * nothing. The broker refuses new ones, and the command-line tool names those that earlier releases have stored. Pure.
  */
 public final class RuleNames {
+    /** Within a name, the two joiners are part of the spelling of some languages. */
     private static final Pattern INVISIBLE =
-            Pattern.compile("^\\p{Z}|\\p{Z}$|[\\u200B\\u200E\\u200F\\u2060\\uFEFF\\u00AD]");
+            Pattern.compile("^[\\p{Z}\\p{Cf}]|[\\p{Z}\\p{Cf}]$|[\\p{Cf}&&[^\\u200C\\u200D]]");
 
     /** No topic has these characters. An exchange can have them, but they usually come from a pattern or a list. */
     private static final Pattern TOPIC_PATTERN = Pattern.compile("[*?,;|^\"'\\\\\\[\\]{}()\\p{Z}]");

@@ -7,7 +7,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class RuleNamesTest {
     @ParameterizedTest
-    @ValueSource(strings = {"pay ", " pay", "pay\u00A0", "\uFEFFpay", "p\u200Bay", " "})
+    @ValueSource(strings = {"pay ", " pay", "pay\u00A0", "\uFEFFpay", "p\u200Bay", " ", "\u202Apay", "p\u2069ay", "pay\u200D"})
     void outerSpacesAndInvisibleCharactersAreAlwaysMistakes(String name) {
         assertThat(RuleNames.resourceFault(name, true, true)).contains("space");
         assertThat(RuleNames.resourceFault(name, false, true)).contains("space");
@@ -33,7 +33,7 @@ final class RuleNamesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "orders-eu", "Shop.Orders:Placed", "/billing/eu", "Büro"})
+    @ValueSource(strings = {"", "orders-eu", "Shop.Orders:Placed", "/billing/eu", "Büro", "a\u200Cb"})
     void ordinaryTopicsAndExchangesAreAccepted(String name) {
         assertThat(RuleNames.resourceFault(name, true, false)).isNull();
     }

@@ -235,6 +235,15 @@ final class AccessChangeTest {
         assertThat(refusal(() -> deny("user:" + name, "g", ""))).isEqualTo(ErrorCode.INVALID_REQUEST);
     }
 
+    @Test
+    void aRoleThatWouldEscapeItsRulesIsRefused() {
+        CreateUserRequest user = CreateUserRequest.newBuilder()
+                .setName("temp")
+                .addRoles("contractors ")
+                .build();
+        assertThat(refusal(() -> admin().createUser(user))).isEqualTo(ErrorCode.INVALID_REQUEST);
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.01", "10.0.0.300", "beef", "10.0.0", "1::2::3"})
     void theAddressOfARuleIsAnIpAddress(String address) throws Exception {

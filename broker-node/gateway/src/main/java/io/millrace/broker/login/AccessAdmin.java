@@ -24,6 +24,7 @@ import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
 import io.millrace.protocol.Faults;
+import io.millrace.text.RuleNames;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
@@ -149,7 +150,14 @@ public final class AccessAdmin {
                         null));
     }
 
+    /** A new role with an outer space would escape the DENY rules of the role that was meant. */
     private User put(User user, @Nullable User replaced) {
+        for (String role : user.roles()) {
+            String fault = RuleNames.subjectFault("role:" + role, true);
+            if (fault != null && (replaced == null || !replaced.roles().contains(role))) {
+                throw invalid("roles", fault);
+            }
+        }
         metadata.access().putUser(user, replaced);
         return user;
     }
