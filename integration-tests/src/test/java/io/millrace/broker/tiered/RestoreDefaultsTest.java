@@ -9,16 +9,19 @@ import io.millrace.client.Restore;
 import io.millrace.objects.format.Manifest;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.DirectoryStore;
+import io.millrace.replication.state.row.OffsetGaps;
 import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The settings of a new cluster neither delete nor expose the records that it restores. */
+/** The settings of a new cluster neither delete nor expose the records that it restores, and no offset is reused. */
 @FullStage
 @Timeout(120)
 class RestoreDefaultsTest {
@@ -84,6 +87,36 @@ class RestoreDefaultsTest {
             repository.putManifest(new Manifest(
                     old.id(), old.shardMillis() + laterMillis, old.repositories(), old.metadata(), old.shards()));
         }
+    }
+
+    @Test
+    void aRestoreToATimeBeforeAnEarlierGapReusesNoOffset() {
+        long gap = OffsetGaps.SIZE;
+        Instant beforeGaps;
+        try (BackedUpBroker source = start("source")) {
+            source.send("orders", "kept");
+            beforeGaps = Objects.requireNonNull(source.backups.create().newest()).time();
+            for (int restores = 1; restores <= 3; restores++) {
+                source.client.admin().deleteTopic("orders");
+                source.backups.create();
+                source.restore(Restore.topic("orders", "orders").at(beforeGaps));
+                assertThat(logEnd(source)).isEqualTo(restores * gap + 1);
+                source.send("orders", "new");
+                source.backups.create();
+                source.backups.create();
+            }
+        }
+        try (BackedUpBroker target = start("target")) {
+            target.restore(Restore.cluster().at(beforeGaps));
+
+            assertThat(logEnd(target)).isEqualTo(4 * gap + 1);
+            target.send("orders", "last");
+            assertThat(target.read("orders")).containsExactly("kept", "last");
+        }
+    }
+
+    private static long logEnd(BackedUpBroker broker) {
+        return broker.client.admin().describeTopic("orders").partitions().get(0).logEnd();
     }
 
     @Test

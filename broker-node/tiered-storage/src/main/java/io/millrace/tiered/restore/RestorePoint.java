@@ -5,6 +5,7 @@ import com.google.common.collect.Lists;
 import io.millrace.backup.v1.SnapshotEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.snapshot.MetadataSnapshot;
+import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.objects.format.Manifest;
@@ -57,6 +58,37 @@ record RestorePoint(Repository repository, Manifest manifest, ClusterImage image
             }
         }
         return new Newest(this, damage);
+    }
+
+    /**
+     * Returns the last intact restore point of the same repository before a topic was deleted, which may be this one. It
+     * bisects, so of several deletions it can find any.
+     */
+    RestorePoint lastWith(QualifiedName topic) {
+        List<ManifestId> later = repository.manifests(manifest.id().number() + 1).toList();
+        RestorePoint last = this;
+        for (int from = 0, to = later.size(); from < to; ) {
+            int middle = (from + to) >>> 1;
+            RestorePoint point = readUnlessLost(later.get(middle));
+            if (point != null && point.image.topic(topic) != null) {
+                last = point;
+                from = middle + 1;
+            } else {
+                to = middle;
+            }
+        }
+        return last;
+    }
+
+    private @Nullable RestorePoint readUnlessLost(ManifestId id) {
+        try {
+            return read(repository, id);
+        } catch (ObjectStoreException e) {
+            if (!e.isLoss()) {
+                throw e;
+            }
+            return null;
+        }
     }
 
     /** Returns whether a cluster has written this restore point. */

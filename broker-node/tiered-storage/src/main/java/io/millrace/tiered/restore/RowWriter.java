@@ -78,8 +78,8 @@ final class RowWriter {
         openOutcomes.add(new Outcome(producerId, commits));
     }
 
-    void end(PartitionId partition, boolean skipsOffsets) {
-        parts.add(open.setLast(true).setSkipsOffsets(skipsOffsets).build());
+    void end(PartitionId partition, long skippedOffsets) {
+        parts.add(open.setLast(true).setSkippedOffsets(skippedOffsets).build());
         openOutcomes.forEach(outcome ->
                 outcomes.computeIfAbsent(outcome, any -> new ArrayList<>()).add(partition));
         openOutcomes.clear();

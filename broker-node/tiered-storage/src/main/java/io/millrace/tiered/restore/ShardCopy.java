@@ -39,10 +39,10 @@ final class ShardCopy implements Consumer<SnapshotEntry> {
             Map<ByteString, UUID> groups,
             IntUnaryOperator repositories,
             IntFunction<RowWriter> writers,
-            boolean skipsOffsets) {}
+            RestoredGaps gaps) {}
 
     /** @param topic of this cluster */
-    private record Open(Topic topic, PartitionId id, RowWriter writer, boolean hasRecords) {}
+    private record Open(Topic topic, PartitionId id, RowWriter writer, boolean hasRecords, long skippedOffsets) {}
 
     ShardCopy(RestoreMapping mapping, Inventory inventory, Target target, int sourceShard) {
         this.mapping = mapping;
@@ -69,7 +69,7 @@ final class ShardCopy implements Consumer<SnapshotEntry> {
     /** Completes the open partition. Called after the last entry, too. */
     void finish() {
         if (open != null) {
-            open.writer().end(open.id(), target.skipsOffsets());
+            open.writer().end(open.id(), open.skippedOffsets());
             open = null;
         }
     }
@@ -85,7 +85,7 @@ final class ShardCopy implements Consumer<SnapshotEntry> {
         RowWriter writer = target.writers().apply(link.shard());
         writer.begin(partition.build(), link.epochBase(), snapshotMicros);
         open = new Open(
-                topic, new PartitionId(topic.id(), partition.getNumber()), writer, inventory.hasRecords(section));
+                topic, new PartitionId(topic.id(), partition.getNumber()), writer, inventory.hasRecords(section), target.gaps().size(topic.qualifiedName(), section.partition()));
     }
 
     private void copy(SnapshotEntry entry, Open partition) {

@@ -26,7 +26,7 @@ public final class Erase extends Operation {
 
     public Erase(Round round, long seed) {
         super("erase", Duration.ofSeconds(25), round, seed);
-        // A mirror keeps erased records. Only in a compacted topic is that no difference for "mirror verify".
+        // A mirror erases records later. Only in a compacted topic is that no difference for "mirror verify".
         topic = createTopic("customers", 1, Map.of("cleanup.policy", "compact"));
     }
 

@@ -22,7 +22,7 @@ import java.util.UUID;
  *
  * @param size the number of offsets; 0: none are skipped
  */
-public record OffsetGap(int size) {
+public record OffsetGap(long size) {
     public static final OffsetGap FULL = new OffsetGap(OffsetGaps.SIZE);
 
     /**

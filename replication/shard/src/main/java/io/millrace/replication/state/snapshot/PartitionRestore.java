@@ -80,9 +80,7 @@ final class PartitionRestore {
         PartitionRow.put(rows, restore.partition);
         if (part.getLast()) {
             RestoringRow.delete(rows, partition.handle());
-            if (part.getSkipsOffsets()) {
-                OffsetGap.FULL.apply(rows, restore.partition, term, timeMicros);
-            }
+            new OffsetGap(part.getSkippedOffsets()).apply(rows, restore.partition, term, timeMicros);
         }
         changed.accept(partition.handle());
     }
