@@ -135,7 +135,7 @@ class DisasterRecoveryPageIT {
 
         east.close();
         List<CliTool.Run> failover = run(blocks.get(2), east, west);
-        assertThat(failover.get(0).out()).contains("orders/0 is writable from 3.");
+        assertThat(failover.get(0).out()).contains("orders/0 is writable after a gap from 3.");
         assertThat(failover.get(1).lines()).containsExactly("three");
 
         east.start();

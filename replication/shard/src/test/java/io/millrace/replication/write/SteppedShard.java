@@ -101,7 +101,7 @@ public final class SteppedShard {
                 (proxy, method, arguments) -> switch (method.getName()) {
                     case "segmentBytes" -> 1L << 20;
                     case "damaged" -> false;
-                    case "lend" -> null;
+                    case "lend", "flushUninterruptibly" -> null;
                     case "readAll", "isInMemory" -> InvocationHandler.invokeDefault(proxy, method, arguments);
                     case "read" -> read((Extent) arguments[0], (int) arguments[1], (ByteBuffer) arguments[2]);
                     default -> throw new UnsupportedOperationException(method.getName());
