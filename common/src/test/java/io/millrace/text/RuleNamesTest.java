@@ -7,7 +7,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class RuleNamesTest {
     @ParameterizedTest
-    @ValueSource(strings = {"pay ", " pay", "pay\u00A0", "\uFEFFpay", "p\u200Bay", " ", "\u202Apay", "p\u2069ay", "pay\u200D"})
+    @ValueSource(
+            strings = {"pay ", " pay", "pay\u00A0", "\uFEFFpay", "p\u200Bay", " ", "\u202Apay", "p\u2069ay", "pay\u200D"
+            })
     void outerSpacesAndInvisibleCharactersAreAlwaysMistakes(String name) {
         assertThat(RuleNames.resourceFault(name, true, true)).contains("space");
         assertThat(RuleNames.resourceFault(name, false, true)).contains("space");

@@ -95,7 +95,8 @@ class RestoreDefaultsTest {
         Instant beforeGaps;
         try (BackedUpBroker source = start("source")) {
             source.send("orders", "kept");
-            beforeGaps = Objects.requireNonNull(source.backups.create().newest()).time();
+            beforeGaps =
+                    Objects.requireNonNull(source.backups.create().newest()).time();
             for (int restores = 1; restores <= 3; restores++) {
                 source.client.admin().deleteTopic("orders");
                 source.backups.create();

@@ -62,19 +62,20 @@ record RestorePoint(Repository repository, Manifest manifest, ClusterImage image
 
     /**
      * Returns the last intact restore point of the same repository before a topic was deleted, which may be this one. It
-     * bisects, so of several deletions it can find any.
+     * steps back from the newest one by growing distances, and then bisects. So it can miss a short life of the topic.
      */
     RestorePoint lastWith(QualifiedName topic) {
-        List<ManifestId> later = repository.manifests(manifest.id().number() + 1).toList();
+        List<ManifestId> later =
+                repository.manifests(manifest.id().number() + 1).toList();
         RestorePoint last = this;
         for (int from = 0, to = later.size(); from < to; ) {
-            int middle = (from + to) >>> 1;
-            RestorePoint point = readUnlessLost(later.get(middle));
+            int probe = Math.max((from + to) >>> 1, to - Math.max(1, later.size() - to));
+            RestorePoint point = readUnlessLost(later.get(probe));
             if (point != null && point.image.topic(topic) != null) {
                 last = point;
-                from = middle + 1;
+                from = probe + 1;
             } else {
-                to = middle;
+                to = probe;
             }
         }
         return last;

@@ -176,7 +176,9 @@ final class RestoreRun {
                         .numberOf(UUID.fromString(point.repository(number).id())),
                 shard -> writers.computeIfAbsent(
                         shard, any -> new RowWriter(shard, cluster.commands(), cluster.nanos(), this::advance)),
-                mapping.keepsNames() && image.has(Formats.Capability.OFFSET_GAPS) ? RestoredGaps.read(point, mapping) : RestoredGaps.NONE);
+                mapping.keepsNames() && image.has(Formats.Capability.OFFSET_GAPS)
+                        ? RestoredGaps.read(point, mapping)
+                        : RestoredGaps.NONE);
         for (Manifest.ShardSnapshot shard : point.manifest().shards()) {
             ShardCopy copy = new ShardCopy(mapping, inventory, target, shard.shard());
             point.read(shard, copy);

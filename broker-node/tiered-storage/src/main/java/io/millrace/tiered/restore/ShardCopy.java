@@ -85,7 +85,11 @@ final class ShardCopy implements Consumer<SnapshotEntry> {
         RowWriter writer = target.writers().apply(link.shard());
         writer.begin(partition.build(), link.epochBase(), snapshotMicros);
         open = new Open(
-                topic, new PartitionId(topic.id(), partition.getNumber()), writer, inventory.hasRecords(section), target.gaps().size(topic.qualifiedName(), section.partition()));
+                topic,
+                new PartitionId(topic.id(), partition.getNumber()),
+                writer,
+                inventory.hasRecords(section),
+                target.gaps().size(topic.qualifiedName(), section.partition()));
     }
 
     private void copy(SnapshotEntry entry, Open partition) {

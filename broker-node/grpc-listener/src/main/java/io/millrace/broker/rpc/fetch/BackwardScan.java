@@ -124,7 +124,9 @@ final class BackwardScan implements SearchScan, RecordMessages.Selection {
             partition.closeWindow();
             unparsedCount += unparsedSinceLastMatch(selection.unparsed().getCount());
             enqueue(partition);
-        } else if (!messages.hasBatches() && messages.missingBytes() == 0 && partition.isWindowTooLarge(offsets.next())) {
+        } else if (!messages.hasBatches()
+                && messages.missingBytes() == 0
+                && partition.isWindowTooLarge(offsets.next())) {
             window = null;
             partition.abandonWindow(offsets.next());
             offsets.stop();
