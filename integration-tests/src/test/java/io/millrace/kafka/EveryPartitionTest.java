@@ -14,15 +14,19 @@ import io.millrace.client.Groups;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
+import io.millrace.client.Positions;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.StartAt;
 import io.millrace.client.Subscription;
 import io.millrace.client.TopicPartition;
+import io.millrace.member.Progress;
 import io.millrace.testing.FullStage;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.clients.admin.Admin;
@@ -129,6 +133,44 @@ final class EveryPartitionTest {
                             .partitionsToOffsetAndMetadata()
                             .get())
                     .hasSize(PARTITIONS + 1);
+        }
+    }
+
+    @Test
+    void aRewindGivesKafkasConsumersAnOffsetWhereTheyHaveNotCommitted() throws Exception {
+        try (Admin admin = Admin.create(broker.clientConfig())) {
+            var first = new org.apache.kafka.common.TopicPartition(name, 0);
+            admin.alterConsumerGroupOffsets(name, Map.of(first, new OffsetAndMetadata(3)))
+                    .all()
+                    .get();
+            client.groups().rewind(name, GroupScope.all(), Duration.ofHours(1));
+            assertThat(admin.listConsumerGroupOffsets(name)
+                            .partitionsToOffsetAndMetadata()
+                            .get()
+                            .values())
+                    .extracting(OffsetAndMetadata::offset)
+                    .containsExactlyInAnyOrder(3L, 0L, 0L);
+        }
+    }
+
+    @Test
+    void aRewindRepeatsTheRecordsThatWereFinishedBehindAnUnfinishedOne() {
+        TopicPartition first = new TopicPartition(name, 0);
+        try (Producer producer = client.newProducer()) {
+            var unused = producer.send(ProducerRecord.of(name, new byte[1]).toPartition(0));
+        }
+        long epoch = Objects.requireNonNull(client.positions()
+                        .claim(name, List.of(first), StartAt.start())
+                        .get(first))
+                .ownerEpoch();
+        String finished = Progress.of(5, List.of(2L), Map.of()).text(Progress.MAX_CHARS);
+        client.positions().commit(name, Map.of(first, new Positions.Commit(2, epoch, -1, finished)));
+
+        client.groups().rewind(name, GroupScope.all(), Duration.ofHours(1));
+        try (Subscription subscription = subscribe(StartAt.start())) {
+            await().until(() -> handled.containsAll(Set.of("0/2", "0/4")));
+            assertThat(handled).doesNotContain("0/0", "0/1");
+            assertThat(subscription.stoppedPartitions()).isEmpty();
         }
     }
 

@@ -19,6 +19,7 @@ import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
+import io.millrace.member.Progress;
 import io.millrace.protocol.Faults;
 import io.millrace.replication.state.Group;
 import io.millrace.replication.state.PartitionId;
@@ -33,6 +34,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -81,7 +83,7 @@ public record GroupAdmin(
      * Resets positions, also while members are active. Their owners are fenced, and are then assigned the same
      * partitions again. All members of a classic group are fenced, and it rebalances.
      *
-     * @param onlyBack whether to leave the positions that are not beyond their target
+     * @param onlyBack whether the positions that are not beyond their target keep their offsets
      */
     public List<Reset> reset(
             Caller caller,
@@ -131,16 +133,21 @@ public record GroupAdmin(
             throw Faults.offsetWithoutPartition(known.resource(), selected.size());
         }
         Map<PartitionId, PositionStanding> results = new HashMap<>();
+        Map<PartitionId, PositionOrder> orders = new HashMap<>();
+        selected.forEach(id -> orders.put(id, new PositionOrder(id, start, value, PositionOrder.Kind.RESET)));
         if (dryRun || onlyBack) {
-            for (PositionStanding one :
-                    carryOut(known, selected, start, value, PositionOrder.Kind.PLAN_RESET, deadlineNanos)) {
-                results.put(one.partition(), onlyBack && one.position() > one.before() ? one.unmoved() : one);
+            List<PositionOrder> plans =
+                    Lists.transform(selected, id -> new PositionOrder(id, start, value, PositionOrder.Kind.PLAN_RESET));
+            for (PositionStanding one : positions.carryOut(known.id(), plans, deadlineNanos)) {
+                boolean stays = onlyBack && one.position() >= one.before();
+                results.put(one.partition(), stays ? staying(known, one) : one);
+                if (stays) {
+                    orders.compute(one.partition(), (id, order) -> inPlace(known, one));
+                }
             }
-            selected.removeIf(id -> !results.containsKey(id)
-                    || results.get(id).position() >= results.get(id).before());
         }
-        if (!dryRun && !selected.isEmpty()) {
-            classic.suspended(known.name(), deadlineNanos, () -> reset(known, selected, start, value, deadlineNanos))
+        if (!dryRun && !orders.isEmpty()) {
+            classic.suspended(known.name(), deadlineNanos, () -> reset(known, orders, deadlineNanos))
                     .forEach(one -> results.put(one.partition(), one));
         }
         return results.values().stream()
@@ -153,19 +160,43 @@ public record GroupAdmin(
                 .toList();
     }
 
-    private List<PositionStanding> reset(
-            HomeGroup known, List<PartitionId> selected, Subscription.Start start, long value, long deadlineNanos) {
+    /** Returns the result of a rewind for a position that is not beyond its target. */
+    private static PositionStanding staying(HomeGroup known, PositionStanding planned) {
+        return isHidden(known, planned) ? planned.unmoved().withoutOffset() : planned.unmoved();
+    }
+
+    private static boolean isHidden(HomeGroup known, PositionStanding position) {
+        return known.group().kind() == Group.Kind.CLASSIC && !position.isChosen();
+    }
+
+    /**
+     * Returns a reset to the present offset, if the next reader would otherwise miss records from the target of a rewind on:
+     * Kafka's consumers see no offset, or such records are marked as finished. Null: the position needs no change.
+     */
+    private static @Nullable PositionOrder inPlace(HomeGroup known, PositionStanding planned) {
+        PositionStanding stays = staying(known, planned);
+        if (stays.fault() != null || stays.isOutOfRange()) {
+            return null;
+        }
+        long finishedEnd = Progress.parse(stays.position(), stays.commit().metadata()).end();
+        return isHidden(known, planned) || finishedEnd > planned.position()
+                ? new PositionOrder(
+                        stays.partition(), Subscription.Start.AT_OFFSET, stays.position(), PositionOrder.Kind.RESET)
+                : null;
+    }
+
+    private List<PositionStanding> reset(HomeGroup known, Map<PartitionId, PositionOrder> orders, long deadlineNanos) {
         List<PositionStanding> results = new ArrayList<>();
-        Map<UUID, List<PartitionId>> missing = new HashMap<>();
-        for (PositionStanding one : carryOut(known, selected, start, value, PositionOrder.Kind.RESET, deadlineNanos)) {
+        Map<UUID, List<PositionOrder>> missing = new HashMap<>();
+        for (PositionStanding one : positions.carryOut(known.id(), List.copyOf(orders.values()), deadlineNanos)) {
             if (one.fault() != null && one.fault().code() == ErrorCode.POSITION_NOT_READY) {
                 missing.computeIfAbsent(one.partition().topic(), id -> new ArrayList<>())
-                        .add(one.partition());
+                        .add(Objects.requireNonNull(orders.get(one.partition())));
             } else {
                 results.add(one);
             }
         }
-        missing.forEach((topic, some) -> results.addAll(resetMissing(known, topic, some, start, value, deadlineNanos)));
+        missing.forEach((topic, some) -> results.addAll(resetMissing(known, topic, some, deadlineNanos)));
         List<Held> taken = results.stream()
                 .filter(one -> one.fault() == null)
                 .map(one -> new Held(one.partition(), one.ownerEpoch()))
@@ -176,32 +207,16 @@ public record GroupAdmin(
     }
 
     private List<PositionStanding> resetMissing(
-            HomeGroup known,
-            UUID topicId,
-            List<PartitionId> missing,
-            Subscription.Start start,
-            long value,
-            long deadlineNanos) {
+            HomeGroup known, UUID topicId, List<PositionOrder> missing, long deadlineNanos) {
         try {
             Topic topic = partitions.image().topic(topicId);
             if (topic != null) {
                 completion.begin(known, topic, Subscription.Start.AT_START, 0, deadlineNanos);
             }
-            return carryOut(known, missing, start, value, PositionOrder.Kind.RESET, deadlineNanos);
+            return positions.carryOut(known.id(), missing, deadlineNanos);
         } catch (FaultException e) {
-            return Lists.transform(missing, id -> PositionStanding.failed(id, e.fault()));
+            return Lists.transform(missing, order -> PositionStanding.failed(order.partition(), e.fault()));
         }
-    }
-
-    private List<PositionStanding> carryOut(
-            HomeGroup known,
-            List<PartitionId> selected,
-            Subscription.Start start,
-            long value,
-            PositionOrder.Kind kind,
-            long deadlineNanos) {
-        return positions.carryOut(
-                known.id(), Lists.transform(selected, id -> new PositionOrder(id, start, value, kind)), deadlineNanos);
     }
 
     private List<PartitionId> selected(Caller caller, HomeGroup known, Selection selection, long deadlineNanos) {

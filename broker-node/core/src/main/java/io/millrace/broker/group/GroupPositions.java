@@ -16,7 +16,9 @@ import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.metadata.routing.Steps;
 import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
+import io.millrace.protocol.Faults;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.Subscription;
@@ -183,10 +185,17 @@ record GroupPositions(ShardCommands commands, PositionCalls calls, Executor exec
             Subscription.Start start,
             long value,
             long deadlineNanos) {
-        require(
-                group,
-                new TopicPositions(topic, read(group, topic, deadlineNanos), subscription).opening(start, value),
-                deadlineNanos);
+        List<PositionOrder> orders =
+                new TopicPositions(topic, read(group, topic, deadlineNanos), subscription).opening(start, value);
+        try {
+            require(group, orders, deadlineNanos);
+        } catch (FaultException e) {
+            // Added partitions are in the metadata before their shards have them.
+            throw topic.isGrowing() && e.fault().code() == ErrorCode.UNKNOWN_PARTITION
+                    ? Faults.failed(
+                            ErrorCode.TOPIC_NOT_READY, topic.resource(), "Partitions are being added. Try again.")
+                    : e;
+        }
     }
 
     /** Deletes positions of a group. Those of a deleted topic are deleted with it. Blocks. */

@@ -199,7 +199,7 @@ public record Positions(
                                         group,
                                         part.ownerEpoch(),
                                         part.position(),
-                                        part.leaderEpoch(),
+                                        Position.committedEpoch(part.leaderEpoch()),
                                         part.metadata()),
                                 deadlineNanos);
             }));

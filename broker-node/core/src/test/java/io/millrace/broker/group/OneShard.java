@@ -59,7 +59,7 @@ final class OneShard implements AutoCloseable {
     final long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
     final Shard shard;
     final GroupCore groups;
-    private volatile ClusterImage image = image(1);
+    private volatile ClusterImage image = image(1, List.of());
     private final ShardCommands commands;
     private final ShardLog log;
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
@@ -114,7 +114,12 @@ final class OneShard implements AutoCloseable {
         int count = image.topics().all().get(0).partitions().size();
         execute(new ShardCommand.CreatePartitions(
                 List.of(new ShardCommand.NewPartition(new PartitionId(PARTITION.topic(), count), 0, 0))));
-        image = image(count + 1);
+        image = image(count + 1, List.of());
+    }
+
+    /** Adds a partition to the metadata, but not yet to the shard. */
+    void announcePartition() {
+        image = image(image.topics().all().get(0).partitions().size() + 1, List.of("growing"));
     }
 
     /** Creates a classic group. */
@@ -126,7 +131,7 @@ final class OneShard implements AutoCloseable {
         groups.classic().store(group, 1, List.of(new ShardCommand.StoredPosition(PARTITION, 0, -1, "")), deadline);
     }
 
-    private static ClusterImage image(int partitions) {
+    private static ClusterImage image(int partitions, List<String> features) {
         ClusterImage formed = ((ClusterImage.Outcome.Changed) BrokerTransitions.form(
                         ClusterImage.EMPTY,
                         new UUID(1, 1),
@@ -147,7 +152,7 @@ final class OneShard implements AutoCloseable {
                 all,
                 Map.of(),
                 Map.of(),
-                List.of(),
+                features,
                 Map.of());
         return new ClusterImage(
                 formed.clusterId(),

@@ -270,7 +270,10 @@ final class PositionsModel {
                                     .filter(offset -> log.records.getOrDefault(offset, 0L) >= value)
                                     .toList());
             }
-            if (!onlyBack || planned.position() < planned.before()) {
+            // After any reset, Kafka's consumers see an offset.
+            if (!onlyBack
+                    || planned.position() < planned.before()
+                    || (group.isKafka && !group.chosen.contains(log.id.number()))) {
                 group.positions.set(log.id.number(), start == Start.AT_START ? FOLLOWS_START : planned.position());
                 group.chosen.add(log.id.number());
                 assertThat(read(log, nextReader(group, log))).isEqualTo(log.readable(planned.position()));
@@ -301,7 +304,8 @@ final class PositionsModel {
             broker.groups.classic().store(broker.open(group.name), 1_000 * ++counter, List.of(stored), broker.deadline);
             broker.groups.completion().run();
         } else {
-            var part = new Positions.CommitPart(TOPIC, log.id.number(), claim.ownerEpoch(), next, -1, "");
+            int unknownEpoch = -1 - (int) (next % 3);
+            var part = new Positions.CommitPart(TOPIC, log.id.number(), claim.ownerEpoch(), next, unknownEpoch, "");
             value(broker.groups.positions().commit(Caller.BROKER, group.name, List.of(part), broker.deadline));
         }
         group.positions.set(log.id.number(), next);

@@ -2,9 +2,15 @@ package io.millrace.broker.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.fetch.Fetches.StartPoint;
+import io.millrace.error.ErrorCode;
 import io.millrace.testing.Seeds;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.SplittableRandom;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class PositionsModelTest {
@@ -17,6 +23,21 @@ final class PositionsModelTest {
                 model.check();
             }
             assertThat(model.checkedPositions()).isPositive();
+        }
+    }
+
+    @Test
+    void aFirstClaimIsRetriedUntilAnAddedPartitionExists(@TempDir Path directory) {
+        try (OneShard broker = new OneShard(directory)) {
+            broker.announcePartition();
+            var parts = List.of(new Positions.ClaimPart("t", 0, 0));
+            assertThat(broker.groups
+                            .positions()
+                            .claim(Caller.BROKER, "g", new UUID(7, 7), new StartPoint.AtEnd(), parts, broker.deadline))
+                    .singleElement()
+                    .isInstanceOfSatisfying(
+                            Positions.Answer.Failed.class,
+                            failed -> assertThat(failed.fault().code()).isEqualTo(ErrorCode.TOPIC_NOT_READY));
         }
     }
 }

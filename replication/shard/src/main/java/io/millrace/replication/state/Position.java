@@ -60,6 +60,11 @@ public record Position(
         }
     }
 
+    /** Returns the leader epoch to store for a client's commit. A negative one means "not known", and never marks a reset. */
+    public static int committedEpoch(int leaderEpoch) {
+        return Math.max(-1, leaderEpoch);
+    }
+
     /** Whether the offset was chosen by a reset, and no consumer has committed since. */
     public boolean isReset() {
         return origin == Origin.RESET || leaderEpoch <= RESET_EPOCH;

@@ -16,6 +16,7 @@ import io.millrace.broker.rpc.call.ForwardMark;
 import io.millrace.broker.rpc.transport.RequestMemory;
 import io.millrace.protocol.Faults;
 import io.millrace.record.RecordHeader;
+import io.millrace.replication.state.Position;
 import io.millrace.replication.state.PositionMove;
 import io.millrace.v1.CommitPart;
 import io.millrace.v1.ExpectedEnd;
@@ -114,7 +115,7 @@ public record Publishing(
                 part.getOwnerEpoch(),
                 part.hasFrom() ? part.getFrom() : PositionMove.ANYWHERE,
                 part.getPosition(),
-                part.getLeaderEpoch(),
+                Position.committedEpoch(part.getLeaderEpoch()),
                 part.getMetadata());
     }
 
