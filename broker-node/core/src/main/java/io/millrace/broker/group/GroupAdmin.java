@@ -122,7 +122,7 @@ public record GroupAdmin(
         }
         List<PartitionId> selected = new ArrayList<>();
         ClusterImage image = partitions.image();
-        for (PartitionId partition : selected(caller, known, selection, deadlineNanos)) {
+        for (PartitionId partition : selected(caller, known, selection, true, deadlineNanos)) {
             Topic topic = image.topic(partition.topic());
             if (topic != null) {
                 caller.requireTopic(Operation.READ, topic.name());
@@ -219,9 +219,9 @@ public record GroupAdmin(
         }
     }
 
-    private List<PartitionId> selected(Caller caller, HomeGroup known, Selection selection, long deadlineNanos) {
+    private List<PartitionId> selected(Caller caller, HomeGroup known, Selection selection, boolean isStrict, long deadlineNanos) {
         if (selection.topic().isEmpty()) {
-            return inspector.partitionsOf(known, deadlineNanos);
+            return inspector.partitionsOf(known, isStrict, deadlineNanos);
         }
         Topic topic = partitions.topic(caller, selection.topic());
         List<Integer> numbers = partitions.numbers(topic, selection.numbers());
@@ -258,7 +258,7 @@ public record GroupAdmin(
                     "Cannot pause a group of Kafka consumers, because their fetch requests do not identify the group."
                             + " Stop the consumers, or call pause() on them.");
         }
-        List<PartitionId> selected = selected(caller, known, selection, deadlineNanos);
+        List<PartitionId> selected = selected(caller, known, selection, false, deadlineNanos);
         for (int from = 0; from < selected.size(); from += PARTITIONS_AT_ONCE) {
             List<PartitionId> some = selected.subList(from, Math.min(selected.size(), from + PARTITIONS_AT_ONCE));
             change(known, new ShardCommand.PausePartitions(known.id(), some, paused), deadlineNanos);

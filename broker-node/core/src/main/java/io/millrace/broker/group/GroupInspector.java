@@ -207,12 +207,20 @@ public record GroupInspector(
         return new Explainer(group.view(), group.summary().isShare(), wallClock.millis());
     }
 
-    /** Returns all partitions of the topics that a group reads, in their order. */
-    List<PartitionId> partitionsOf(HomeGroup known, long deadlineNanos) {
+    /**
+     * Returns all partitions of the topics that a group reads, in their order.
+     *
+     * @param isStrict whether to fail if a topic may be missing, because none of its leaders has answered
+     */
+    List<PartitionId> partitionsOf(HomeGroup known, boolean isStrict, long deadlineNanos) {
         PositionSurvey.Found found = positions.survey(List.of(known.id())).next(deadlineNanos);
-        return Lists.transform(
+        List<PartitionId> all = Lists.transform(
                 partitions(known, members(known, deadlineNanos).view(), found, deadlineNanos),
                 one -> one.standing().partition());
+        if (isStrict) {
+            found.requireAllTopics(known.name().namespace(), Set.copyOf(Lists.transform(all, PartitionId::topic)));
+        }
+        return all;
     }
 
     private List<GroupPartition> partitions(

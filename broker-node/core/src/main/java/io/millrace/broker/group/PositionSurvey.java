@@ -1,9 +1,11 @@
 package io.millrace.broker.group;
 
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.PositionStanding;
 import io.millrace.broker.metadata.routing.Router;
+import io.millrace.broker.name.Namespace;
 import io.millrace.error.Fault;
 import io.millrace.replication.state.PartitionId;
 import java.util.ArrayDeque;
@@ -12,6 +14,8 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +45,21 @@ final class PositionSurvey {
         @Nullable
         Fault fault(PartitionId partition) {
             return silent.isEmpty() ? null : silent.get(Partitions.shardOf(image, partition));
+        }
+
+        /**
+         * Throws the fault of a silent shard if the group may read a further topic, of which no shard has answered.
+         *
+         * @param read the topics that the group is known to read
+         */
+        void requireAllTopics(Namespace namespace, Set<UUID> read) {
+            for (Topic topic : silent.isEmpty() ? List.<Topic>of() : image.topics().all()) {
+                if (topic.namespace().equals(namespace)
+                        && !read.contains(topic.id())
+                        && topic.partitions().stream().allMatch(one -> silent.containsKey(one.shard()))) {
+                    throw Objects.requireNonNull(fault(new PartitionId(topic.id(), 0))).asException();
+                }
+            }
         }
     }
 

@@ -131,7 +131,7 @@ final class OneShard implements AutoCloseable {
         groups.classic().store(group, 1, List.of(new ShardCommand.StoredPosition(PARTITION, 0, -1, "")), deadline);
     }
 
-    private static ClusterImage image(int partitions, List<String> features) {
+    static ClusterImage image(int partitions, List<String> features) {
         ClusterImage formed = ((ClusterImage.Outcome.Changed) BrokerTransitions.form(
                         ClusterImage.EMPTY,
                         new UUID(1, 1),

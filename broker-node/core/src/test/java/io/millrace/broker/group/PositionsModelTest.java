@@ -1,13 +1,19 @@
 package io.millrace.broker.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.fetch.Fetches.StartPoint;
+import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import io.millrace.error.FaultException;
 import io.millrace.testing.Seeds;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -39,5 +45,15 @@ final class PositionsModelTest {
                             Positions.Answer.Failed.class,
                             failed -> assertThat(failed.fault().code()).isEqualTo(ErrorCode.TOPIC_NOT_READY));
         }
+    }
+
+    @Test
+    void aResetOfAllTopicsFailsIfOneMayBeHiddenInASilentShard() {
+        Fault down = Fault.of(ErrorCode.SHARD_UNAVAILABLE, "shard/1", "The shard has no leader.");
+        var found = new PositionSurvey.Found(OneShard.image(2, List.of()), List.of(), Map.of(OneShard.SHARD, down));
+
+        found.requireAllTopics(Namespace.DEFAULT, Set.of(OneShard.PARTITION.topic()));
+        assertThatThrownBy(() -> found.requireAllTopics(Namespace.DEFAULT, Set.of()))
+                .isInstanceOfSatisfying(FaultException.class, e -> assertThat(e.fault()).isEqualTo(down));
     }
 }
