@@ -178,7 +178,8 @@ public record GroupAdmin(
         if (stays.fault() != null || stays.isOutOfRange()) {
             return null;
         }
-        long finishedEnd = Progress.parse(stays.position(), stays.commit().metadata()).end();
+        long finishedEnd =
+                Progress.parse(stays.position(), stays.commit().metadata()).end();
         return isHidden(known, planned) || finishedEnd > planned.position()
                 ? new PositionOrder(
                         stays.partition(), Subscription.Start.AT_OFFSET, stays.position(), PositionOrder.Kind.RESET)
@@ -219,7 +220,8 @@ public record GroupAdmin(
         }
     }
 
-    private List<PartitionId> selected(Caller caller, HomeGroup known, Selection selection, boolean isStrict, long deadlineNanos) {
+    private List<PartitionId> selected(
+            Caller caller, HomeGroup known, Selection selection, boolean isStrict, long deadlineNanos) {
         if (selection.topic().isEmpty()) {
             return inspector.partitionsOf(known, isStrict, deadlineNanos);
         }

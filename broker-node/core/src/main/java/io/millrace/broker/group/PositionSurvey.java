@@ -53,11 +53,13 @@ final class PositionSurvey {
          * @param read the topics that the group is known to read
          */
         void requireAllTopics(Namespace namespace, Set<UUID> read) {
-            for (Topic topic : silent.isEmpty() ? List.<Topic>of() : image.topics().all()) {
+            for (Topic topic :
+                    silent.isEmpty() ? List.<Topic>of() : image.topics().all()) {
                 if (topic.namespace().equals(namespace)
                         && !read.contains(topic.id())
                         && topic.partitions().stream().allMatch(one -> silent.containsKey(one.shard()))) {
-                    throw Objects.requireNonNull(fault(new PartitionId(topic.id(), 0))).asException();
+                    throw Objects.requireNonNull(fault(new PartitionId(topic.id(), 0)))
+                            .asException();
                 }
             }
         }

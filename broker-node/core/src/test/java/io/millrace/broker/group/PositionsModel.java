@@ -70,12 +70,21 @@ final class PositionsModel {
         /** By partition; empty: the group does not read the topic. */
         final List<Long> positions = new ArrayList<>();
 
-        /** The partitions in which Kafka's consumers see an offset. */
+        /** The partitions with a committed, reset or claimed offset. Kafka's consumers see only these. */
         final Set<Integer> chosen = new HashSet<>();
+
+        /** The partitions in which the log start has passed the position before anybody had chosen it. */
+        final Set<Integer> passedUnchosen = new HashSet<>();
 
         ModelGroup(String name, boolean isKafka) {
             this.name = name;
             this.isKafka = isKafka;
+        }
+
+        void choose(ModelLog log, long position) {
+            positions.set(log.id.number(), position);
+            chosen.add(log.id.number());
+            passedUnchosen.remove(log.id.number());
         }
     }
 
@@ -180,6 +189,11 @@ final class PositionsModel {
                             .as("held after %s", history)
                             .allMatch(offset -> offset >= start);
                 }
+                if (!group.positions.isEmpty()
+                        && !group.chosen.contains(log.id.number())
+                        && position(group, log) < start) {
+                    group.passedUnchosen.add(log.id.number());
+                }
             }
             log.beginsAt(start);
         }
@@ -237,6 +251,7 @@ final class PositionsModel {
         broker.groups.offsetDeletion().deleteTopic(Caller.BROKER, group.name, TOPIC, broker.deadline);
         group.positions.clear();
         group.chosen.clear();
+        group.passedUnchosen.clear();
     }
 
     /** A reset to an offset is also what an import does. */
@@ -274,8 +289,7 @@ final class PositionsModel {
             if (!onlyBack
                     || planned.position() < planned.before()
                     || (group.isKafka && !group.chosen.contains(log.id.number()))) {
-                group.positions.set(log.id.number(), start == Start.AT_START ? FOLLOWS_START : planned.position());
-                group.chosen.add(log.id.number());
+                group.choose(log, start == Start.AT_START ? FOLLOWS_START : planned.position());
                 assertThat(read(log, nextReader(group, log))).isEqualTo(log.readable(planned.position()));
             }
         }
@@ -308,8 +322,7 @@ final class PositionsModel {
             var part = new Positions.CommitPart(TOPIC, log.id.number(), claim.ownerEpoch(), next, unknownEpoch, "");
             value(broker.groups.positions().commit(Caller.BROKER, group.name, List.of(part), broker.deadline));
         }
-        group.positions.set(log.id.number(), next);
-        group.chosen.add(log.id.number());
+        group.choose(log, next);
     }
 
     /** A Kafka consumer without an offset begins at the log start here. */
@@ -331,6 +344,7 @@ final class PositionsModel {
     private ShardCommand.PositionClaimed claim(ModelGroup group, ModelLog log, boolean isAtEnd) {
         Fetches.StartPoint start = isAtEnd ? new Fetches.StartPoint.AtEnd() : new Fetches.StartPoint.AtStart();
         var part = new Positions.ClaimPart(TOPIC, log.id.number(), 0);
+        group.chosen.add(log.id.number());
         return value(broker.groups
                 .positions()
                 .claim(Caller.BROKER, group.name, READER, start, List.of(part), broker.deadline));
@@ -351,11 +365,16 @@ final class PositionsModel {
         return offsets.stream().filter(offset -> offset >= from).toList();
     }
 
-    /** A record that was deleted before its transaction aborted may count as lost or not. */
+    /**
+     * A record that was deleted before its transaction aborted may count as lost or not. So may aborted records and markers
+     * after a position that nobody had chosen, since moving it would make it a committed one.
+     */
     private void checkLoss(ModelGroup group, ModelLog log, boolean isReported) {
         long position = Math.min(position(group, log), log.start);
         if (group.isKafka && !group.chosen.contains(log.id.number())) {
             assertThat(isReported).isFalse();
+        } else if (isReported && group.passedUnchosen.contains(log.id.number())) {
+            assertThat(position).as("reported as lost after %s", history).isLessThan(log.start);
         } else if (isReported) {
             assertThat(log.deleted.subSet(position, log.start))
                     .as("reported as lost after %s", history)

@@ -54,6 +54,7 @@ final class PositionsModelTest {
 
         found.requireAllTopics(Namespace.DEFAULT, Set.of(OneShard.PARTITION.topic()));
         assertThatThrownBy(() -> found.requireAllTopics(Namespace.DEFAULT, Set.of()))
-                .isInstanceOfSatisfying(FaultException.class, e -> assertThat(e.fault()).isEqualTo(down));
+                .isInstanceOfSatisfying(
+                        FaultException.class, e -> assertThat(e.fault()).isEqualTo(down));
     }
 }
