@@ -13,6 +13,7 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Position;
 import io.millrace.replication.state.mode.WriteState;
 import io.millrace.replication.state.queue.QueueRows;
+import io.millrace.replication.state.row.OffsetGaps;
 import io.millrace.replication.state.row.PositionRow;
 import io.millrace.replication.state.row.ProducerRow;
 import io.millrace.replication.write.SteppedShard;
@@ -61,8 +62,10 @@ final class MirrorInvariants {
     /** The batches of an entry are applied before its commands, so they were appended under the previous mode. */
     void checkBatches(State before, State after, SteppedShard shard, ModelSource source, int advertisedEpoch) {
         long from = Math.max(before.partition().logEnd(), after.partition().logStart());
-        List<BatchHeader> added =
-                read(shard, after.partition().id(), from, after.partition().logEnd());
+        long end = isPromotion(before, after)
+                ? after.write().promotionOffset()
+                : after.partition().logEnd();
+        List<BatchHeader> added = read(shard, after.partition().id(), from, end);
         for (BatchHeader batch : added) {
             int epoch = batch.partitionLeaderEpoch();
             check(lastEpoch <= epoch && epoch <= advertisedEpoch, "EPOCH: " + epoch + " follows " + lastEpoch);
@@ -71,9 +74,7 @@ final class MirrorInvariants {
         switch (before.write().mode()) {
             case MIRROR ->
                 check(
-                        contents(added)
-                                .equals(contents(
-                                        source.between(from, after.partition().logEnd()))),
+                        contents(added).equals(contents(source.between(from, end))),
                         "COPY: the batches from offset " + from + " differ from the source's");
             case READ_ONLY ->
                 check(added.stream().allMatch(BatchHeader::isControl), "WRITER: a read-only partition has new records");
@@ -84,6 +85,10 @@ final class MirrorInvariants {
                                         > before.partition().epochBase()),
                         "WRITER: a writable partition has a batch of the source");
         }
+    }
+
+    private static boolean isPromotion(State before, State after) {
+        return before.write().isMirror() && !after.write().isMirror();
     }
 
     private static List<BatchHeader> read(SteppedShard shard, PartitionId id, long from, long end) {
@@ -106,7 +111,7 @@ final class MirrorInvariants {
                 .toList();
     }
 
-    void checkState(State before, State after, ModelSource source) {
+    void checkState(State before, State after, ModelSource source, boolean isFailover) {
         Position position = after.position();
         long end = after.partition().logEnd();
         check(!isMirrored(position) || offset(position) <= end, "POSITION: it exceeds the log end");
@@ -115,8 +120,10 @@ final class MirrorInvariants {
                 "DELETE: a link has deleted an offset that the source has");
         check(after.queueMark() <= end, "QUEUE: its mark exceeds the log end");
         check(after.write().version() >= before.write().version(), "VERSION: an outdated mode was applied");
-        if (before.write().isMirror() && !after.write().isMirror()) {
-            check(after.write().promotionOffset() == end, "PROMOTION: its offset is not the log end");
+        if (isPromotion(before, after)) {
+            check(
+                    after.write().promotionOffset() + (isFailover ? OffsetGaps.SIZE : 0) == end,
+                    "PROMOTION: its offset is not the log end before the gap of a failover");
         }
         if (after.write().version() != before.write().version()) {
             return; // the other commands of the entry may have been applied under either mode

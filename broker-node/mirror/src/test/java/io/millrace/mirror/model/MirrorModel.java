@@ -289,7 +289,7 @@ final class MirrorModel implements SteppedCluster.Observer {
                 site.log,
                 known.partitions().get(0).epochBase()
                         + (int) shard.shard.leadership().term());
-        invariants.checkState(seen, now, site.log);
+        invariants.checkState(seen, now, site.log, known.mode().isFailover());
         decisions.stored(seen, now);
         if (now.write().isMirror() && !seen.write().isMirror()) {
             site.continueAfter(partition);
