@@ -302,6 +302,10 @@ final class PositionsModel {
                 && log.readable(0).isEmpty()) {
             return;
         }
+        if (!group.isKafka && group.chosen.isEmpty()) {
+            // Without a claim by a member, only the coordinator knows that the group reads the topic.
+            broker.groups.completion().run();
+        }
         boolean isAtEnd = !group.isKafka && random.nextBoolean();
         begin(group, isAtEnd);
         ShardCommand.PositionClaimed claim = group.isKafka ? null : claim(group, log, isAtEnd);
