@@ -508,6 +508,7 @@ final class GroupAssignment implements PartitionSource {
         ownership.readers().forEach(share -> {
             TopicPartition partition = share.partition;
             if (consumer.failure(partition) instanceof OffsetOutOfRangeException why
+                    && !why.isTruncation()
                     && stopped.putIfAbsent(partition, why) == null) {
                 consumer.suspend(partition, true);
                 LOG.error(

@@ -60,4 +60,9 @@ public final class OffsetOutOfRangeException extends MillraceException {
     public long lostTo() {
         return lostTo;
     }
+
+    /** Returns whether the log has lost its newest records, which this consumer had read, and not its oldest ones. */
+    boolean isTruncation() {
+        return lostFrom < lostTo && lostTo > logStart;
+    }
 }

@@ -25,6 +25,7 @@ interface PartitionSource {
 
     /**
      * Called when reading has failed: stops the partitions whose offsets are out of range, until their group is reset.
+     * A truncation stops none, because it needs no reset: the next member begins at the committed offset.
      * Returns false if there is no such partition, or no group.
      */
     default boolean stopOutOfRange() {

@@ -3,6 +3,7 @@ package io.millrace.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.millrace.error.ErrorCode;
@@ -24,6 +25,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -88,6 +90,33 @@ class ReplayModelTest {
                             e -> assertThat(e.lostFrom()).isOne());
             assertThatThrownBy(() -> consumer.seek(new TopicPartition("t", 0), saved))
                     .hasMessageContaining("Replay.from");
+        }
+    }
+
+    @Test
+    void aTruncationEndsAGroupsSubscriptionInsteadOfWaitingForAReset() throws IOException {
+        try (FakeCluster cluster = new FakeCluster()) {
+            cluster.create(1);
+            LongStream.of(10, 11, 12).forEach(time -> append(cluster, 0, time));
+            AtomicInteger handled = new AtomicInteger();
+            try (Subscription subscription = cluster.connect()
+                    .subscribe("t")
+                    .group("g")
+                    .from(StartAt.start())
+                    .handle(record -> handled.incrementAndGet())) {
+                await().until(() -> handled.get() == 3);
+
+                synchronized (cluster.state.lock) {
+                    cluster.brokers.get(0).with("t", 0, log -> log.truncate(1));
+                    cluster.lead(0, 2);
+                    append(cluster, 0, 21, 22, 23);
+                }
+
+                assertThatThrownBy(() -> subscription.await(Duration.ofSeconds(30)))
+                        .isInstanceOfSatisfying(
+                                OffsetOutOfRangeException.class,
+                                e -> assertThat(e.lostFrom()).isOne());
+            }
         }
     }
 

@@ -32,6 +32,7 @@ final class DeletingCommandsTest {
             entry("backup prune", List.of("")),
             entry("definitions import", List.of("FILE")),
             entry("group delete", List.of("g", "g --force")),
+            entry("group reset", List.of("TOPIC-reader --to time:2100-01-01T00:00:00Z")),
             entry("mirror failover", List.of("link --all")),
             entry("policy delete", List.of("QUEUE-wide")),
             entry("policy set", List.of("QUEUE-wide ^QUEUE$ {'max-length':1} --priority 9")),
@@ -60,7 +61,7 @@ final class DeletingCommandsTest {
             // These remove settings or positions. Every record stays, and some refuse while there is one.
             "exchange delete, exchange unbind, namespace delete, mirror delete, cluster remove, context delete, quota unset",
             "user delete, token revoke, cert revoke, rules remove, logout, client close",
-            "group reset, group import, queue rewind",
+            "group import, queue rewind",
             // These delete a replica only after it has been copied.
             "topic move, cluster balance, cluster drain, cluster replace, cluster replication",
             // These delete only the topics or directories that they have created.
@@ -132,6 +133,7 @@ final class DeletingCommandsTest {
                     millrace.client().exchanges().publish(new ExchangeMessage("", queue, new TreeMap<>(), new byte[1]));
                 }
             }
+            run(millrace, 0, "consume TOPIC --group TOPIC-reader --max 1");
             run(millrace, 0, "topic alter TOPIC --set retention.millis=7d --set retention.bytes=1GB");
 
             DELETING.forEach((command, uses) -> uses.forEach(arguments ->

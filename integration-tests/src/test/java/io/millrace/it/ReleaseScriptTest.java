@@ -17,6 +17,7 @@ class ReleaseScriptTest {
     private static final String PROJECT = """
         mkdir -p docs examples deploy/{chart,conf,demo,docker,monitoring} proto/src/main/protobuf/millrace/{v1,backup}
         touch {README,CHANGELOG,CONTRIBUTING,SECURITY}.md LICENSE NOTICE deploy/chart/{Chart,values}.yaml deploy/conf/millrace.yaml
+        touch deploy/millrace.classlist
         cp "$0"/{release,maven}.sh deploy
         echo '<version>0.9.0-SNAPSHOT</version>' >pom.xml
         echo 'cd "$(dirname "$0")"; mkdir -p deploy/target/lib; touch deploy/target/lib/a.jar; echo "millrace 1 (commit a)"' >millrace

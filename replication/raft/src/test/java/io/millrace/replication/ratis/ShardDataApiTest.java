@@ -9,10 +9,12 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.statemachine.StateMachine;
 import org.junit.jupiter.api.BeforeEach;
@@ -93,7 +95,7 @@ class ShardDataApiTest {
     }
 
     private void assertStops(CompletableFuture<?> future) {
-        assertThat(future).isCompletedExceptionally();
+        assertThat(future).failsWithin(Duration.ofSeconds(30)).withThrowableOfType(ExecutionException.class);
         assertThat(failStops).hasSize(1);
         failStops.clear();
     }

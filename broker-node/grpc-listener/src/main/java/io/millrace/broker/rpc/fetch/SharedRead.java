@@ -420,7 +420,10 @@ final class SharedRead implements StreamedRead<SubscribeReply> {
     }
 
     private boolean stopIfOutOfRange(SharedPartition partition, Fault fault) {
-        if (fault.code() != ErrorCode.OFFSET_OUT_OF_RANGE || FetchSubscription.isOldNews(partition.reader(), fault)) {
+        // A truncation ends the stream, because it needs no reset: the next stream begins at the committed offset.
+        if (fault.code() != ErrorCode.OFFSET_OUT_OF_RANGE
+                || fault.isTruncationAt(partition.reader().next())
+                || FetchSubscription.isOldNews(partition.reader(), fault)) {
             return false;
         }
         subscription.remove(partition.reader());

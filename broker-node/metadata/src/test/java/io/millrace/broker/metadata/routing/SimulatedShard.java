@@ -129,7 +129,7 @@ public final class SimulatedShard {
                 (proxy, method, arguments) -> switch (method.getName()) {
                     case "segmentBytes" -> 1L << 20;
                     case "damaged" -> false;
-                    case "lend" -> null;
+                    case "lend", "flushUninterruptibly" -> null;
                     case "readAll", "isInMemory" -> InvocationHandler.invokeDefault(proxy, method, arguments);
                     case "read" -> {
                         onRead.run();
