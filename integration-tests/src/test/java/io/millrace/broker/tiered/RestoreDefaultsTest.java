@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.broker.fixture.SecuredBroker;
+import io.millrace.client.Access;
 import io.millrace.client.NewTopic;
+import io.millrace.client.QueueSettings;
+import io.millrace.client.QueueWorker;
 import io.millrace.client.Restore;
 import io.millrace.objects.format.Manifest;
 import io.millrace.objects.format.Repository;
@@ -16,6 +19,8 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -116,8 +121,80 @@ class RestoreDefaultsTest {
         }
     }
 
+    @Test
+    @SuppressWarnings("try")
+    void aReadOnlyTopicGetsItsGapOnceWhenItBecomesWritableAndItsCopyNone() {
+        try (BackedUpBroker broker = start("broker")) {
+            var admin = broker.client.admin();
+            broker.send("orders", "kept");
+            broker.client.queues().create("work", "orders", true, QueueSettings.DEFAULT);
+            admin.setReadOnly("orders", true);
+            broker.backups.create();
+            broker.client.queues().deleteWithTopic("work", true);
+            broker.restore(Restore.topic("orders", "orders"));
+            broker.restore(Restore.topic("orders", "copy"));
+            assertThat(logEnd(broker)).isOne();
+
+            Set<Long> handled = ConcurrentHashMap.newKeySet();
+            try (QueueWorker unused = broker.client.work("work").handle(message -> handled.add(message.offset()))) {
+                StoredBackups.await().until(() -> handled.contains(0L));
+                for (boolean isReadOnly : List.of(false, true, false)) {
+                    admin.setReadOnly("orders", isReadOnly);
+                    assertThat(logEnd(broker)).isEqualTo(OffsetGaps.SIZE + 1L);
+                }
+                broker.send("orders", "new");
+                StoredBackups.await().until(() -> handled.contains(OffsetGaps.SIZE + 1L));
+            }
+            assertThat(broker.read("orders")).containsExactly("kept", "new");
+            admin.setReadOnly("copy", false);
+            assertThat(admin.describeTopic("copy").partitions().get(0).logEnd()).isOne();
+        }
+    }
+
     private static long logEnd(BackedUpBroker broker) {
         return broker.client.admin().describeTopic("orders").partitions().get(0).logEnd();
+    }
+
+    @Test
+    void aSecondRestoreFromAnotherClusterUndoesNoRevocationOfThisOne() throws IOException {
+        String url = "object-store.url=" + store.root;
+        Access.Rule kept = SecuredBroker.rule("ann", Access.Operation.READ, Access.Kind.TOPIC, "payroll");
+        Access.Rule removed = SecuredBroker.rule("ann", Access.Operation.WRITE, Access.Kind.TOPIC, "payroll");
+        String token;
+        String repository;
+        try (SecuredBroker source = new SecuredBroker(directory.resolve("source"), url)) {
+            source.admin().admin().createTopic(NewTopic.of("payroll", 1));
+            source.user("ann", false);
+            source.user("bob", false);
+            token = source.token("ann");
+            source.access().addRules(List.of(kept, removed));
+            RestoreClusterTest.awaitActive(source.admin());
+            repository = source.admin().admin().backups().create().repository();
+        }
+        try (SecuredBroker target = new SecuredBroker(directory.resolve("target"), url)) {
+            var admin = target.admin().admin();
+            RestoreClusterTest.awaitActive(target.admin());
+            Runnable restoreTopicThenCluster = () -> {
+                RestoreClusterTest.restore(
+                        admin.backups(), Restore.topic("payroll", "copy").from(repository));
+                admin.deleteTopic("copy");
+                RestoreClusterTest.restore(admin.backups(), Restore.cluster().from(repository));
+            };
+            restoreTopicThenCluster.run();
+            target.access().deleteUser("bob");
+            target.revoke(token);
+            target.access().removeRules(List.of(removed));
+            admin.deleteTopic("payroll");
+
+            restoreTopicThenCluster.run();
+
+            assertThat(target.access().users())
+                    .extracting(Access.User::name)
+                    .contains("ann")
+                    .doesNotContain("bob");
+            assertThat(target.access().tokens("ann")).isEmpty();
+            assertThat(target.access().rules()).containsExactly(kept);
+        }
     }
 
     @Test

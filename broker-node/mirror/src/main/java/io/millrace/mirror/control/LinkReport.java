@@ -15,6 +15,7 @@ import io.millrace.mirror.source.SourceCluster;
 import io.millrace.mirror.source.SourceSettings;
 import io.millrace.mirror.source.SourceTopic;
 import io.millrace.protocol.Faults;
+import io.millrace.replication.state.row.OffsetGaps;
 import io.millrace.v1.LinkDescription;
 import io.millrace.v1.LinkInfo;
 import io.millrace.v1.MirrorComparison;
@@ -187,7 +188,7 @@ public record LinkReport(
         List<MirrorPartition> partitions = described.getPartitionsList();
         if (topic.mode().isMirroring() && partitions.stream().allMatch(one -> one.hasLogEnd() && one.hasSourceEnd())) {
             described.setLag(partitions.stream()
-                    .mapToLong(one -> Math.max(0, one.getSourceEnd() - one.getLogEnd()))
+                    .mapToLong(one -> uncopied(one.getLogEnd(), one.getSourceEnd(), known.get(one.getPartition())))
                     .sum());
         }
         long caughtUp = known.values().stream()
@@ -212,6 +213,10 @@ public record LinkReport(
                                 ? groups.count(mirror.origin().name())
                                 : 0)
                 .build();
+    }
+
+    private static long uncopied(long from, long sourceEnd, @Nullable MirrorPartitionState state) {
+        return OffsetGaps.uncopied(from, sourceEnd, state != null && state.getCaughtUpMillis() > 0);
     }
 
     private MirrorPartition partition(Topic topic, int number, @Nullable MirrorPartitionState state) {
@@ -314,7 +319,7 @@ public record LinkReport(
             SourceEnds.End end = view.ends().of(LinkPlan.sourcePartition(topic, state.getPartition()));
             late += end == null || !state.hasPromotionOffset()
                     ? 0
-                    : Math.max(0, end.offset() - state.getPromotionOffset());
+                    : uncopied(state.getPromotionOffset(), end.offset(), state);
         }
         return late;
     }

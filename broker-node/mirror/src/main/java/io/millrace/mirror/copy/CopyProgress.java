@@ -1,6 +1,7 @@
 package io.millrace.mirror.copy;
 
 import io.millrace.replication.state.mirror.MirrorProgress;
+import io.millrace.replication.state.row.OffsetGaps;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,6 +34,9 @@ final class CopyProgress {
     private long lostOffsets;
     private long skippedFrom;
     private long skippedTo;
+
+    /** The skipped offsets that are not counted as lost yet, without the gaps of the source. */
+    private long skippedCount;
 
     /** The source had no tombstone for a stored record before this time. */
     private long safeMillis;
@@ -100,6 +104,7 @@ final class CopyProgress {
         if (from > 0 || caughtUpMillis > 0) {
             skippedFrom = from;
             skippedTo = to;
+            skippedCount = OffsetGaps.uncopied(from, to, caughtUpMillis > 0);
         }
     }
 
@@ -147,14 +152,14 @@ final class CopyProgress {
             goal = logEnd >= sourceEnd ? NONE : sourceEnd;
             goalMillis = sourceEndMillis;
         }
-        if (skippedFrom < skippedTo && skippedFrom < logEnd) {
+        if (skippedCount > 0 && skippedFrom < logEnd) {
             LOG.warn(
                     "Offsets {}-{} of {} are lost: the source deleted them before the link copied them",
                     skippedFrom,
                     skippedTo - 1,
                     name);
-            lostOffsets += skippedTo - skippedFrom;
-            skippedFrom = skippedTo;
+            lostOffsets += skippedCount;
+            skippedCount = 0;
         }
     }
 

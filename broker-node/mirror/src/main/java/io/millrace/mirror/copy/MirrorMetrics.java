@@ -3,6 +3,7 @@ package io.millrace.mirror.copy;
 import io.millrace.broker.ops.Metrics;
 import io.millrace.broker.ops.Metrics.Labelled;
 import io.millrace.replication.state.mirror.MirrorProgress;
+import io.millrace.replication.state.row.OffsetGaps;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -59,7 +60,7 @@ final class MirrorMetrics {
             nextCounted.put(copy, now);
             totals.bytes += now.bytes() - before.bytes();
             totals.lost += now.lost() - before.lost();
-            totals.lag += Math.max(0, progress.sourceEnd() - copy.logEnd());
+            totals.lag += OffsetGaps.uncopied(copy.logEnd(), progress.sourceEnd(), progress.caughtUpMillis() > 0);
             totals.behindMillis = Math.max(totals.behindMillis, copy.behindMillis());
             if (!progress.failure().isEmpty() || !partition.topic().mode().isMirroring()) {
                 totals.failed++;

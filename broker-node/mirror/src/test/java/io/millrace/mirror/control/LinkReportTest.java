@@ -9,6 +9,7 @@ import io.millrace.internal.v1.MirrorPartitionState;
 import io.millrace.mirror.source.MirrorSource;
 import io.millrace.mirror.source.SourceCluster;
 import io.millrace.mirror.source.SourcePartition;
+import io.millrace.replication.state.row.OffsetGaps;
 import io.millrace.v1.MirrorTopic;
 import java.util.Map;
 import java.util.SortedMap;
@@ -38,6 +39,16 @@ final class LinkReportTest {
                 report(state.setSourceEnd(40).setSourceSeenMillis(3_000)).topic(Links.topic(image));
         assertThat(newer.getLag()).isEqualTo(30);
         assertThat(newer.getBehindMillis()).isEqualTo(4_200);
+    }
+
+    @Test
+    void theLagOmitsAGapOfTheSourceButNoRecordOfAFirstCopy() {
+        MirrorPartitionState.Builder state =
+                Links.state(10).setSourceEnd(OffsetGaps.SIZE + 40L).setSourceSeenMillis(3_000);
+        Topic topic = Links.topic(image);
+
+        assertThat(report(state.setCaughtUpMillis(800)).topic(topic).getLag()).isEqualTo(30);
+        assertThat(report(state.setCaughtUpMillis(0)).topic(topic).getLag()).isEqualTo(OffsetGaps.SIZE + 30L);
     }
 
     @Test

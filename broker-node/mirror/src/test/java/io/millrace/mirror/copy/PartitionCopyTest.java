@@ -9,6 +9,7 @@ import io.millrace.record.BatchBuilder;
 import io.millrace.record.BatchHeader;
 import io.millrace.record.Compression;
 import io.millrace.replication.state.mirror.MirrorProgress;
+import io.millrace.replication.state.row.OffsetGaps;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -216,6 +217,24 @@ class PartitionCopyTest {
         produceHole();
         rig.source.lossPercent = 0;
         assertThat(run().needsSweep()).isTrue();
+    }
+
+    @Test
+    void aGapOfTheSourceIsNotLost() {
+        CopyProgress progress = new CopyProgress("p", MirrorProgress.NONE, new MirroredLog.State(0, 0, -1), 1_000, 0);
+        progress.seen(10, 1);
+        progress.stored(10);
+
+        long afterGap = OffsetGaps.SIZE + 10L;
+        progress.skipped(10, afterGap);
+        progress.stored(afterGap);
+        assertThat(progress.with("", "").lostOffsets()).isZero();
+
+        long afterLoss = afterGap + OffsetGaps.SIZE + 7;
+        progress.skipped(afterGap, afterLoss);
+        progress.stored(afterLoss);
+        progress.stored(afterLoss + 1);
+        assertThat(progress.with("", "").lostOffsets()).isEqualTo(7);
     }
 
     @Test

@@ -80,15 +80,17 @@ final class RestoreRun {
             entries.addNamespaces(mapping.namespaces());
             point.image().links().values().forEach(entries::addLink);
         }
+        boolean skipsOffsets = mapping.keepsNames() && runningImage().has(Formats.Capability.OFFSET_GAPS);
         entries.addTopics(mapping.topics().stream()
                 .map(topic -> mapping.restored(topic, inventory.epochBase(topic)))
+                .map(topic -> topic.withMode(topic.mode().needingGap(skipsOffsets)))
                 .map(new QueueCopies(runningImage())::renamed)
                 .toList());
         ClusterImage withTopics = runningImage();
         try {
             requireQueues(withTopics);
             Map<ByteString, UUID> groups = forEachGroup(this::createGroup);
-            writePartitions(withTopics, groups);
+            writePartitions(withTopics, groups, skipsOffsets ? RestoredGaps.read(point, mapping) : RestoredGaps.NONE);
             // Only now are they Kafka groups, which expire unless they have positions.
             var unused = forEachGroup(
                     (scope, group) -> complete(scope, group, Objects.requireNonNull(groups.get(group.getId()))));
@@ -167,7 +169,7 @@ final class RestoreRun {
                 .submit(scope.withDeadline(deadline()), CallTarget.home(group), command, GroupName.resource(group));
     }
 
-    private void writePartitions(ClusterImage image, Map<ByteString, UUID> groups) {
+    private void writePartitions(ClusterImage image, Map<ByteString, UUID> groups, RestoredGaps gaps) {
         Map<Integer, RowWriter> writers = new HashMap<>();
         ShardCopy.Target target = new ShardCopy.Target(
                 id -> Objects.requireNonNull(image.topic(id)),
@@ -176,9 +178,7 @@ final class RestoreRun {
                         .numberOf(UUID.fromString(point.repository(number).id())),
                 shard -> writers.computeIfAbsent(
                         shard, any -> new RowWriter(shard, cluster.commands(), cluster.nanos(), this::advance)),
-                mapping.keepsNames() && image.has(Formats.Capability.OFFSET_GAPS)
-                        ? RestoredGaps.read(point, mapping)
-                        : RestoredGaps.NONE);
+                gaps);
         for (Manifest.ShardSnapshot shard : point.manifest().shards()) {
             ShardCopy copy = new ShardCopy(mapping, inventory, target, shard.shard());
             point.read(shard, copy);

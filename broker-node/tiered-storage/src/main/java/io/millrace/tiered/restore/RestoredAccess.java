@@ -7,12 +7,15 @@ import io.millrace.broker.access.Rule;
 import io.millrace.broker.access.Token;
 import io.millrace.broker.access.User;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.broker.metadata.restore.RestoreChanges;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.UUID;
 
 /**
  * The users, tokens and rules that the restore of a cluster brings back. It grants only what the restore point and all
@@ -24,12 +27,16 @@ import java.util.TreeSet;
 record RestoredAccess(AccessImage stored, AccessImage restored) {
     /**
      * @param newest the newest intact restore point of the same repository
-     * @param own this cluster's metadata. It is later than the cluster's own restore points
+     * @param own this cluster's metadata. It is later than the cluster's own restore points. It also counts as later
+     *     than those of a repository from which it has received its access, because it may have revoked some since
      */
     static RestoredAccess of(RestorePoint point, RestorePoint newest, ClusterImage own) {
         AccessImage stored = point.image().access();
         AccessImage agreed = agreed(stored, newest.image().access());
-        return new RestoredAccess(stored, point.isOf(own) ? agreed(agreed, own.access()) : agreed);
+        boolean isOwnLater = point.isOf(own)
+                || RestoreChanges.sources(own.backups().restore())
+                        .contains(IdBytes.of(UUID.fromString(point.repository().id())));
+        return new RestoredAccess(stored, isOwnLater ? agreed(agreed, own.access()) : agreed);
     }
 
     static AccessImage agreed(AccessImage earlier, AccessImage later) {

@@ -1,6 +1,5 @@
 package io.millrace.tiered.restore;
 
-import com.google.common.math.LongMath;
 import io.millrace.backup.v1.SnapshotEntry;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
@@ -9,7 +8,7 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.objects.format.Manifest;
 import io.millrace.objects.store.ObjectStoreException;
-import io.millrace.replication.state.row.OffsetGaps;
+import io.millrace.replication.state.gap.OffsetGap;
 import java.util.HashMap;
 import java.util.Map;
 import org.slf4j.Logger;
@@ -75,14 +74,12 @@ final class RestoredGaps {
         }
     }
 
-    /** Returns a whole number of gaps, which ends at least half a gap above the later log end. */
+    /** Returns the number of offsets that a partition skips. */
     long size(QualifiedName topic, SnapshotEntry.Partition partition) {
         if (!skipsOffsets) {
             return 0;
         }
         long laterEnd = laterEnds.getOrDefault(new Key(topic, partition.getNumber()), 0L);
-        long advance = Math.max(0, laterEnd - partition.getLogEnd());
-        long passed = LongMath.saturatedAdd(advance, OffsetGaps.SIZE / 2) / OffsetGaps.SIZE;
-        return LongMath.saturatedMultiply(passed + 1, OffsetGaps.SIZE);
+        return OffsetGap.passing(partition.getLogEnd(), laterEnd).size();
     }
 }

@@ -146,6 +146,37 @@ class WriteModeTest {
         assertThat(shard.shard.gaps(P0).count(150, next + 1)).isOne();
     }
 
+    private static SetWriteMode withGap(PartitionId id, WriteMode mode, long version) {
+        return new SetWriteMode(TOPIC, new TreeMap<>(Map.of(id.number(), BASE)), mode, version, true, true);
+    }
+
+    @Test
+    void aFailoverPassesAGapOfTheSourceThatWasSeenButNotCopied() {
+        copyTenRecords();
+        MirrorProgress progress = new MirrorProgress(OffsetGaps.SIZE + 50L, 2, 3, 0, false, "", "");
+        shard.execute(new PutMirrorProgress(List.of(new PutMirrorProgress.Entry(P0, 1, progress))));
+
+        shard.execute(withGap(P0, WriteMode.WRITABLE, 2));
+
+        assertThat(produce(P0, TestBatches.plain("new")).join().baseOffset()).isEqualTo(2L * OffsetGaps.SIZE + 10);
+    }
+
+    @Test
+    void aReadOnlyPartitionSkipsOffsetsWhenItBecomesWritableAndKeepsTheStartOfItsEpoch() {
+        shard.execute(mode(P1, WriteMode.WRITABLE, 1, false));
+        produce(P1, TestBatches.plain("old")).join();
+        shard.execute(withGap(P1, WriteMode.READ_ONLY, 2));
+        assertThat(shard.status(P1).logEnd()).isOne();
+        var epochs = shard.shard.epochs(P1);
+
+        shard.execute(withGap(P1, WriteMode.WRITABLE, 3));
+        shard.execute(withGap(P1, WriteMode.WRITABLE, 3));
+
+        assertThat(produce(P1, TestBatches.plain("new")).join().baseOffset()).isEqualTo(OffsetGaps.SIZE + 1L);
+        assertThat(shard.shard.epochs(P1)).isEqualTo(epochs);
+        assertThat(shard.shard.gaps(P1).gaps()).containsExactly(new OffsetGaps.Gap(1, OffsetGaps.SIZE + 1L));
+    }
+
     @Test
     void aMirrorFindsTheGapsOfItsSourceWithOrWithoutABatch() {
         copyTenRecords();

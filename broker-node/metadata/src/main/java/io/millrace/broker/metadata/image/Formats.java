@@ -38,6 +38,9 @@ public final class Formats {
         /** The commands of a restore and of a failover make partitions skip offsets. */
         OFFSET_GAPS(5),
 
+        /** A restore lists the repositories from which the cluster was restored as a whole before. */
+        EARLIER_RESTORES(5),
+
         /** A topic counts its erasures, and each partition of a mirror stores up to which count it has repeated them. */
         COPIED_ERASURES(5),
 

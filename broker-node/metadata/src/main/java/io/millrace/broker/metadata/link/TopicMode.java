@@ -11,11 +11,17 @@ import org.jspecify.annotations.Nullable;
  *     valid in a cluster that is restored from a backup
  * @param isPending a shard may not have applied this version yet
  * @param isFailover the promotion did not wait for the source's records
+ * @param needsGap the topic may have lost records, so its partitions skip offsets when they become writable
  */
 public record TopicMode(
-        @Nullable Mirror mirror, boolean readOnly, long version, boolean isPending, boolean isFailover) {
+        @Nullable Mirror mirror,
+        boolean readOnly,
+        long version,
+        boolean isPending,
+        boolean isFailover,
+        boolean needsGap) {
     /** The mode of a new topic. */
-    public static final TopicMode WRITABLE = new TopicMode(null, false, 0, false, false);
+    public static final TopicMode WRITABLE = new TopicMode(null, false, 0, false, false, false);
 
     /** Whether the topic belongs to a link, which may have stopped copying it. */
     public boolean isMirrored() {
@@ -36,16 +42,21 @@ public record TopicMode(
 
     /** Returns the next version, which the shards must apply. */
     public TopicMode next(@Nullable Mirror nextMirror, boolean nextReadOnly) {
-        return new TopicMode(nextMirror, nextReadOnly, version + 1, true, false);
+        return new TopicMode(nextMirror, nextReadOnly, version + 1, true, false, needsGap);
     }
 
     public TopicMode asFailover(boolean next) {
-        return new TopicMode(mirror, readOnly, version, isPending, next);
+        return new TopicMode(mirror, readOnly, version, isPending, next, needsGap);
+    }
+
+    /** Returns the mode with or without a gap to come. A topic that was always writable has no such change ahead. */
+    public TopicMode needingGap(boolean next) {
+        return new TopicMode(mirror, readOnly, version, isPending, isFailover, next && version > 0);
     }
 
     /** Returns the mode with a change that does not concern the shards. */
     public TopicMode with(Mirror next) {
-        return new TopicMode(next, readOnly, version, isPending, isFailover);
+        return new TopicMode(next, readOnly, version, isPending, isFailover, needsGap);
     }
 
     /** Returns the mode after all shards have applied it. That completes a promotion. */
@@ -54,7 +65,7 @@ public record TopicMode(
             return this;
         }
         Mirror next = mirror != null && isPromoting() ? mirror.in(Mirror.State.PROMOTED, "") : mirror;
-        return new TopicMode(next, readOnly, version, false, isFailover);
+        return new TopicMode(next, readOnly, version, false, isFailover, needsGap && readOnly);
     }
 
     /** Returns the mode of a restored topic. The shards apply it again, since the backup may precede a change of theirs. */

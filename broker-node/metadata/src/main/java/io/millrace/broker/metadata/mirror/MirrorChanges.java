@@ -268,7 +268,8 @@ public final class MirrorChanges {
             return new Outcome.Unchanged();
         }
         Mirror next = mirror(topic).in(State.PROMOTING, "");
-        return with(image, topic.withMode(topic.mode().next(next, false).asFailover(isFailover)));
+        TopicMode mode = topic.mode().next(next, false).asFailover(isFailover);
+        return with(image, topic.withMode(mode.needingGap(isFailover && image.has(Capability.OFFSET_GAPS))));
     }
 
     static Outcome setReadOnly(ClusterImage image, UUID id, boolean readOnly) {

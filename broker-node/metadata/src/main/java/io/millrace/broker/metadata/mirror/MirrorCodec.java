@@ -53,7 +53,8 @@ public final class MirrorCodec {
                 .setReadOnly(mode.readOnly())
                 .setVersion(mode.version())
                 .setPending(mode.isPending())
-                .setFailover(mode.isFailover());
+                .setFailover(mode.isFailover())
+                .setNeedsGap(mode.needsGap());
         Mirror mirror = mode.mirror();
         return (mirror == null ? row : row.setMirror(row(mirror))).build();
     }
@@ -66,7 +67,8 @@ public final class MirrorCodec {
                         row.getReadOnly(),
                         row.getVersion(),
                         row.getPending(),
-                        row.getFailover());
+                        row.getFailover(),
+                        row.getNeedsGap());
     }
 
     static TopicModeRow.Mirror row(Mirror mirror) {

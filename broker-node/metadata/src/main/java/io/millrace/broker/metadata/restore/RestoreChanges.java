@@ -24,8 +24,10 @@ import io.millrace.error.ErrorCode;
 import io.millrace.internal.v1.RestoreRow;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -68,6 +70,7 @@ public final class RestoreChanges {
                 .restoring(withOwnObjects(image, wanted, repositories)
                         .setState(RestoreRow.State.RUNNING)
                         .setProducerIdFloor(floor)
+                        .addAllEarlierSources(image.has(Capability.EARLIER_RESTORES) ? sources(last) : Set.of())
                         .addAllShards(image.shards().values().stream()
                                 .filter(ShardEntry::isActiveData)
                                 .map(ShardEntry::id)
@@ -80,6 +83,15 @@ public final class RestoreChanges {
                 .backups(backups)
                 .nextProducerId(Math.max(floor, image.nextProducerId()))
                 .build());
+    }
+
+    /** Returns the repositories whose users, tokens and rules the cluster has received, up to and including a restore. */
+    public static Set<ByteString> sources(RestoreRow last) {
+        Set<ByteString> sources = new LinkedHashSet<>(last.getEarlierSourcesList());
+        if (last.getState() == RestoreRow.State.DONE && !last.hasTopic()) {
+            sources.add(last.getRepository());
+        }
+        return sources;
     }
 
     /** Records which objects the cluster's own garbage collection must keep. */

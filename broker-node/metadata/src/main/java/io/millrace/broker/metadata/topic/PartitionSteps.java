@@ -3,7 +3,6 @@ package io.millrace.broker.metadata.topic;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
@@ -128,7 +127,7 @@ public record PartitionSteps(
                 .forEach(some -> all.add(new ShardCommand.CreatePartitions(some)));
         for (Topic topic : topics) {
             if (topic.mode().version() > 0) {
-                all.addAll(modeChange(image, shard, topic));
+                all.addAll(modeChange(shard, topic));
             }
             for (QueueEntry queue : topic.queues().values()) {
                 // A new partition may have records already. Queues in other states are attached by their own requests.
@@ -140,18 +139,17 @@ public record PartitionSteps(
         return all;
     }
 
-    private static List<SetWriteMode> modeChange(ClusterImage image, int shard, Topic topic) {
+    private static List<SetWriteMode> modeChange(int shard, Topic topic) {
         List<Integer> numbers = IntStream.range(0, topic.partitions().size())
                 .filter(number -> topic.partitions().get(number).shard() == shard)
                 .boxed()
                 .toList();
         TopicMode mode = topic.mode();
-        boolean skipsOffsets = mode.isFailover() && image.has(Formats.Capability.OFFSET_GAPS);
         return Lists.partition(numbers, PARTITIONS_PER_COMMAND).stream()
                 .map(some -> new TreeMap<>(Maps.toMap(
                         some, number -> topic.partitions().get(number).epochBase())))
                 .map(bases -> new SetWriteMode(
-                        topic.id(), bases, writeMode(mode), mode.version(), mode.isFailover(), skipsOffsets))
+                        topic.id(), bases, writeMode(mode), mode.version(), mode.isFailover(), mode.needsGap()))
                 .toList();
     }
 

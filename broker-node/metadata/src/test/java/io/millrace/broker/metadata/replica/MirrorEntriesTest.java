@@ -201,6 +201,24 @@ final class MirrorEntriesTest {
     }
 
     @Test
+    void aFailoverOfAReadOnlyTopicNeedsOneGapAndAPromotionNone() {
+        image = changed(image.raiseFormats(5));
+        mirror();
+        apply(MirrorCommands.promote(topic(), false));
+        assertThat(topic().mode().needsGap()).isFalse();
+        confirm();
+        apply(MirrorCommands.setReadOnly(topic(), true));
+        confirm();
+        apply(MirrorCommands.adopt(topic(), "old", ORIGIN, 3_000_000, "diverged"));
+        confirm();
+
+        apply(MirrorCommands.promote(topic(), true));
+        assertThat(topic().mode().needsGap()).isTrue();
+        confirm();
+        assertThat(topic().mode().needsGap()).isFalse();
+    }
+
+    @Test
     void aFailoverIsRememberedWhileTheTopicIsReadOnly() {
         mirror();
         apply(MirrorCommands.promote(topic(), true));

@@ -94,8 +94,11 @@ final class WriteModeCommands {
                 .withEpochBase(Math.max(partition.epochBase(), base))
                 .with(partition.write().changedTo(command.mode(), command.version(), partition.logEnd()));
         PartitionRow.put(rows, changed);
-        if (command.skipsOffsets() && partition.write().isMirror()) {
-            OffsetGap.FULL.apply(rows, changed, context.term(), context.timeMicros());
+        if (command.skipsOffsets() && partition.write().mode() != WriteMode.WRITABLE) {
+            long sourceEnd = partition.write().isMirror()
+                    ? MirrorRow.get(rows, handle).progress().sourceEnd()
+                    : 0;
+            OffsetGap.passing(partition.logEnd(), sourceEnd).apply(rows, changed, context.term(), context.timeMicros());
         }
     }
 

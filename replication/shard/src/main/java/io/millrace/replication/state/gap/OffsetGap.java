@@ -1,5 +1,6 @@
 package io.millrace.replication.state.gap;
 
+import com.google.common.math.LongMath;
 import io.millrace.replication.state.EpochStart;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.Position;
@@ -23,12 +24,15 @@ import java.util.UUID;
  * @param size the number of offsets; 0: none are skipped
  */
 public record OffsetGap(long size) {
-    public static final OffsetGap FULL = new OffsetGap(OffsetGaps.SIZE);
+    /** Returns a whole number of gaps from a log end, which ends at least half a gap above an end that the log once had. */
+    public static OffsetGap passing(long logEnd, long lostEnd) {
+        long advance = Math.max(0, lostEnd - logEnd);
+        long passed = LongMath.saturatedAdd(advance, OffsetGaps.SIZE / 2) / OffsetGaps.SIZE;
+        return new OffsetGap(LongMath.saturatedMultiply(passed + 1, OffsetGaps.SIZE));
+    }
 
     /**
      * Raises the log end. Mirrors and read-only partitions keep theirs, because they must agree with another cluster.
-     *
-     * @param term has written no batch to the partition under its current epoch base
      */
     public void apply(Rows rows, Partition partition, long term, long timeMicros) {
         boolean isExhausted =
@@ -39,7 +43,10 @@ public record OffsetGap(long size) {
         int handle = partition.handle();
         int epoch = partition.leaderEpochIn(term);
         QueueChange.Range gap = new QueueChange.Range(partition.logEnd(), partition.logEnd() + size);
-        EpochRow.put(rows, handle, new EpochStart(epoch, gap.from()));
+        // The marker of a transaction may have begun the epoch while the partition was read-only.
+        if (epoch > partition.leaderEpoch()) {
+            EpochRow.put(rows, handle, new EpochStart(epoch, gap.from()));
+        }
         PartitionRow.put(rows, partition.skippingTo(gap.to(), epoch));
         PositionRow.changeAll(rows, handle, known -> hasReadAll(known, partition) ? at(gap.to(), epoch, known) : known);
         QueueChange skip = new QueueChange.Lease(0, List.of(), List.of(gap), List.of(), FirstLeases.UNKNOWN, true);

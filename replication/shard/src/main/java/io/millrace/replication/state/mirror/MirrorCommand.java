@@ -27,7 +27,8 @@ public sealed interface MirrorCommand<R extends CommandResult> extends ShardComm
      * @param epochBases by partition number
      * @param isFailover the mirror may lack records of its source. The metadata of mirrored positions is cleared, since
      *     it may list offsets as finished that the mirror lacks
-     * @param skipsOffsets a mirror that becomes writable gets a gap after its promotion offset
+     * @param skipsOffsets a partition that becomes writable gets a gap. That of a mirror follows its promotion offset,
+     *     and passes the last known end of its source
      */
     record SetWriteMode(
             UUID topic,

@@ -94,4 +94,13 @@ public record OffsetGaps(List<Gap> gaps) {
     public static long written(long distance) {
         return distance % SIZE;
     }
+
+    /**
+     * Returns how many offsets of [from, to) a mirror lacks, without the gaps of its source. These are known only by their
+     * size, so all offsets count until the mirror has caught up once: a first copy can have more records than a gap.
+     */
+    public static long uncopied(long from, long to, boolean hasCaughtUp) {
+        long distance = Math.max(0, to - from);
+        return hasCaughtUp ? written(distance) : distance;
+    }
 }
