@@ -175,7 +175,7 @@ record GroupPositions(ShardCommands commands, PositionCalls calls, Executor exec
      * Gives a group a position in each partition of a topic that lacks one. The start applies only if the group has
      * never read the topic. A reader claims nothing before this has returned, so concurrent callers agree on that. Blocks.
      *
-     * @param subscription null: the group has none, or it is not known here
+     * @param subscription null: the group has none to the topic
      * @throws FaultException the fault of any partition
      */
     void begin(

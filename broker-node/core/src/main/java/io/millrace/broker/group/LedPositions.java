@@ -134,7 +134,7 @@ public record LedPositions(Partitions partitions, LongSupplier nanos) {
         if (known != null) {
             return () -> told(place, known);
         }
-        long offset = first(place, order);
+        long offset = next(place, unchosen(first(place, order)));
         // Only StorePositions accepts a deleted offset. It is refused once somebody has claimed the position.
         ShardCommand<?> command = offset < place.status().logStart()
                 ? store(place, group, 0, offset, -1)
@@ -190,7 +190,11 @@ public record LedPositions(Partitions partitions, LongSupplier nanos) {
     /** Returns the position, or else the one that an order would create. */
     private Position positionOrFirst(Place place, UUID group, PositionOrder order) {
         Position known = place.shard().groups().position(place.id(), group);
-        return known != null ? known : new Position(first(place, order), 0, null, -1, "", 0, Position.Origin.INITIAL);
+        return known != null ? known : unchosen(first(place, order));
+    }
+
+    private static Position unchosen(long offset) {
+        return new Position(offset, 0, null, -1, "", 0, Position.Origin.INITIAL);
     }
 
     /** Returns where the next reader of a position begins. */

@@ -23,6 +23,7 @@ import io.millrace.replication.state.CommandOutcome;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Position;
 import io.millrace.replication.state.ShardCommand;
+import io.millrace.replication.state.Subscription;
 import io.millrace.replication.state.Subscription.Start;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -79,8 +80,8 @@ public record Positions(
         parts.stream()
                 .filter(part -> part.ownerEpoch() == 0) // For a member, the coordinator has created the position.
                 .collect(Collectors.groupingBy(ClaimPart::topic))
-                .forEach((topic, some) ->
-                        begun.put(topic, ItemResult.attempt(() -> begin(caller, group, start, some, deadlineNanos))));
+                .forEach((topic, some) -> begun.put(
+                        topic, ItemResult.attempt(() -> begin(caller, groupName, group, start, some, deadlineNanos))));
         List<Supplier<ShardCommand.PositionClaimed>> claimed = new ArrayList<>();
         for (ClaimPart part : parts) {
             claimed.add(attempt(part.topic(), part.partition(), deadlineNanos, () -> {
@@ -135,7 +136,8 @@ public record Positions(
      * Creates the group's positions in all partitions of a topic, unless the claimed ones are in use. An offset applies
      * only to the claimed partitions.
      */
-    private boolean begin(Caller caller, UUID group, StartPoint start, List<ClaimPart> parts, long deadlineNanos) {
+    private boolean begin(
+            Caller caller, String groupName, UUID group, StartPoint start, List<ClaimPart> parts, long deadlineNanos) {
         Topic topic = partitions.topic(caller, parts.get(0).topic());
         List<Place> unused = ItemResult.each(parts, part -> partitions.place(topic, part.partition())).stream()
                 .filter(place -> place.fault() == null && !isChosen(place.get(), group))
@@ -156,13 +158,16 @@ public record Positions(
                             .toList(),
                     deadlineNanos);
         }
+        // Members may have joined and left without a claim. Only the subscription then shows that the group reads the
+        // topic.
+        Subscription subscription = groups.subscription(caller.qualify(groupName), topic.name(), deadlineNanos);
         if (start instanceof StartPoint.AtTime at) {
-            everywhere.begin(group, topic, null, Start.AT_TIME, at.timestampMillis(), deadlineNanos);
+            everywhere.begin(group, topic, subscription, Start.AT_TIME, at.timestampMillis(), deadlineNanos);
         } else {
             everywhere.begin(
                     group,
                     topic,
-                    null,
+                    subscription,
                     start instanceof StartPoint.AtEnd ? Start.AT_END : Start.AT_START,
                     0,
                     deadlineNanos);
@@ -181,7 +186,10 @@ public record Positions(
         }
     }
 
-    /** Moves positions forward. Committing the same position again is no error. */
+    /**
+     * Moves positions forward. Committing the same position again is no error. Nor is committing a lower one from which no
+     * record is left up to the stored one, because the broker itself moves a position past markers before it deletes them.
+     */
     public List<Answer<ShardCommand.PositionCommitted>> commit(
             Caller caller, String groupName, List<CommitPart> parts, long deadlineNanos) {
         caller.require(Operation.READ, Resource.group(groupName));
@@ -189,24 +197,47 @@ public record Positions(
         UUID group = groups.id(caller.qualify(groupName), deadlineNanos);
         List<Supplier<ShardCommand.PositionCommitted>> committed = new ArrayList<>();
         for (CommitPart part : parts) {
-            committed.add(attempt(part.topic(), part.partition(), deadlineNanos, () -> {
-                Place place = partitions.place(caller, null, part.topic(), part.partition());
-                checkMetadata(place, part.metadata());
-                return place.shard()
-                        .execute(
-                                new ShardCommand.CommitPosition(
-                                        place.status().handle(),
-                                        group,
-                                        part.ownerEpoch(),
-                                        part.position(),
-                                        Position.committedEpoch(part.leaderEpoch()),
-                                        part.metadata()),
-                                deadlineNanos);
-            }));
+            Supplier<ShardCommand.PositionCommitted> result =
+                    attempt(part.topic(), part.partition(), deadlineNanos, () -> {
+                        Place place = partitions.place(caller, null, part.topic(), part.partition());
+                        checkMetadata(place, part.metadata());
+                        return place.shard()
+                                .execute(
+                                        new ShardCommand.CommitPosition(
+                                                place.status().handle(),
+                                                group,
+                                                part.ownerEpoch(),
+                                                part.position(),
+                                                Position.committedEpoch(part.leaderEpoch()),
+                                                part.metadata()),
+                                        deadlineNanos);
+                    });
+            committed.add(() -> orPassed(caller, group, part, result));
         }
         return committed.stream()
                 .map(result -> answer(caller.qualify(groupName), result))
                 .toList();
+    }
+
+    /** Returns the result of a commit, or the stored position if that is higher but gives its next reader the same records. */
+    private ShardCommand.PositionCommitted orPassed(
+            Caller caller, UUID group, CommitPart part, Supplier<ShardCommand.PositionCommitted> result) {
+        try {
+            return result.get();
+        } catch (FaultException e) {
+            if (e.fault().code() != ErrorCode.INVALID_POSITION || part.position() < 0) {
+                throw e;
+            }
+            Place place = partitions.place(caller, null, part.topic(), part.partition());
+            Position known = place.shard().groups().position(place.id(), group);
+            if (known == null
+                    || known.ownerEpoch() != part.ownerEpoch()
+                    || known.offset() <= part.position()
+                    || LedPositions.reads(place.shard()).retainsRecords(place.id(), part.position(), known.offset())) {
+                throw e;
+            }
+            return new ShardCommand.PositionCommitted(known.offset(), known.changedAtMicros());
+        }
     }
 
     /** Returns the positions of a group on partitions of a topic, for any caller. */

@@ -22,11 +22,14 @@ import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.name.Namespace;
+import io.millrace.record.BatchValidator;
+import io.millrace.record.DecodeLimits;
 import io.millrace.replication.ShardConfig;
 import io.millrace.replication.ShardListener;
 import io.millrace.replication.local.LocalReplicatedLog;
 import io.millrace.replication.local.LocalReplicatedLog.Hook;
 import io.millrace.replication.shard.Shard;
+import io.millrace.replication.state.NewBatch;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.storage.ShardLog;
@@ -108,6 +111,12 @@ final class OneShard implements AutoCloseable {
 
     void execute(ShardCommand<?> command) {
         commands.execute(SHARD, command, "test", deadline);
+    }
+
+    /** Appends a batch with measured timestamps, as a broker does from formats 5 on. */
+    void append(NewBatch batch) {
+        var times = BatchValidator.verifyRecords(batch.bytes(), batch.header(), DecodeLimits.DEFAULT);
+        shard.append(batch.measured(times), deadline).join();
     }
 
     void addPartition() {

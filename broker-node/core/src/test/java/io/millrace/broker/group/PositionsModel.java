@@ -70,21 +70,12 @@ final class PositionsModel {
         /** By partition; empty: the group does not read the topic. */
         final List<Long> positions = new ArrayList<>();
 
-        /** The partitions with a committed, reset or claimed offset. Kafka's consumers see only these. */
+        /** The partitions in which Kafka's consumers see an offset. */
         final Set<Integer> chosen = new HashSet<>();
-
-        /** The partitions in which the log start has passed the position before anybody had chosen it. */
-        final Set<Integer> passedUnchosen = new HashSet<>();
 
         ModelGroup(String name, boolean isKafka) {
             this.name = name;
             this.isKafka = isKafka;
-        }
-
-        void choose(ModelLog log, long position) {
-            positions.set(log.id.number(), position);
-            chosen.add(log.id.number());
-            passedUnchosen.remove(log.id.number());
         }
     }
 
@@ -131,9 +122,8 @@ final class PositionsModel {
     }
 
     private void append(ModelLog log) {
-        broker.shard
-                .append(log.id, TestBatches.at(1_000 + ++counter, "x"), broker.deadline)
-                .join();
+        ByteBuffer batch = TestBatches.at(1_000 + ++counter, "x");
+        broker.append(new NewBatch(log.id, batch, NewBatch.ANY_END));
         log.appended(1, 1_000 + counter);
     }
 
@@ -141,11 +131,7 @@ final class PositionsModel {
         long producer = log.open.isEmpty() || random.nextBoolean() ? ++counter : Collections.min(log.open.keySet());
         List<Long> offsets = log.open.computeIfAbsent(producer, id -> new ArrayList<>());
         ByteBuffer batch = TestBatches.transactional(producer, 1, offsets.size(), "k", "x");
-        broker.shard
-                .append(
-                        new NewBatch(log.id, batch, NewBatch.ANY_END).in(new TransactionTag("t" + producer, 1)),
-                        broker.deadline)
-                .join();
+        broker.append(new NewBatch(log.id, batch, NewBatch.ANY_END).in(new TransactionTag("t" + producer, 1)));
         offsets.add(log.end);
         log.appended(1, 0);
     }
@@ -188,11 +174,6 @@ final class PositionsModel {
                     assertThat(log.unread(position(group, log)))
                             .as("held after %s", history)
                             .allMatch(offset -> offset >= start);
-                }
-                if (!group.positions.isEmpty()
-                        && !group.chosen.contains(log.id.number())
-                        && position(group, log) < start) {
-                    group.passedUnchosen.add(log.id.number());
                 }
             }
             log.beginsAt(start);
@@ -251,7 +232,6 @@ final class PositionsModel {
         broker.groups.offsetDeletion().deleteTopic(Caller.BROKER, group.name, TOPIC, broker.deadline);
         group.positions.clear();
         group.chosen.clear();
-        group.passedUnchosen.clear();
     }
 
     /** A reset to an offset is also what an import does. */
@@ -289,7 +269,8 @@ final class PositionsModel {
             if (!onlyBack
                     || planned.position() < planned.before()
                     || (group.isKafka && !group.chosen.contains(log.id.number()))) {
-                group.choose(log, start == Start.AT_START ? FOLLOWS_START : planned.position());
+                group.positions.set(log.id.number(), start == Start.AT_START ? FOLLOWS_START : planned.position());
+                group.chosen.add(log.id.number());
                 assertThat(read(log, nextReader(group, log))).isEqualTo(log.readable(planned.position()));
             }
         }
@@ -301,10 +282,6 @@ final class PositionsModel {
                 && !group.chosen.contains(log.id.number())
                 && log.readable(0).isEmpty()) {
             return;
-        }
-        if (!group.isKafka && group.chosen.isEmpty()) {
-            // Without a claim by a member, only the coordinator knows that the group reads the topic.
-            broker.groups.completion().run();
         }
         boolean isAtEnd = !group.isKafka && random.nextBoolean();
         begin(group, isAtEnd);
@@ -326,7 +303,8 @@ final class PositionsModel {
             var part = new Positions.CommitPart(TOPIC, log.id.number(), claim.ownerEpoch(), next, unknownEpoch, "");
             value(broker.groups.positions().commit(Caller.BROKER, group.name, List.of(part), broker.deadline));
         }
-        group.choose(log, next);
+        group.positions.set(log.id.number(), next);
+        group.chosen.add(log.id.number());
     }
 
     /** A Kafka consumer without an offset begins at the log start here. */
@@ -348,13 +326,12 @@ final class PositionsModel {
     private ShardCommand.PositionClaimed claim(ModelGroup group, ModelLog log, boolean isAtEnd) {
         Fetches.StartPoint start = isAtEnd ? new Fetches.StartPoint.AtEnd() : new Fetches.StartPoint.AtStart();
         var part = new Positions.ClaimPart(TOPIC, log.id.number(), 0);
-        group.chosen.add(log.id.number());
         return value(broker.groups
                 .positions()
                 .claim(Caller.BROKER, group.name, READER, start, List.of(part), broker.deadline));
     }
 
-    private static <T> T value(List<Positions.Answer<T>> answers) {
+    static <T> T value(List<Positions.Answer<T>> answers) {
         assertThat(answers).singleElement().isInstanceOf(Positions.Answer.Value.class);
         return ((Positions.Answer.Value<T>) answers.get(0)).value();
     }
@@ -369,16 +346,11 @@ final class PositionsModel {
         return offsets.stream().filter(offset -> offset >= from).toList();
     }
 
-    /**
-     * A record that was deleted before its transaction aborted may count as lost or not. So may aborted records and markers
-     * after a position that nobody had chosen, since moving it would make it a committed one.
-     */
+    /** A record that was deleted before its transaction aborted may count as lost or not. */
     private void checkLoss(ModelGroup group, ModelLog log, boolean isReported) {
         long position = Math.min(position(group, log), log.start);
         if (group.isKafka && !group.chosen.contains(log.id.number())) {
             assertThat(isReported).isFalse();
-        } else if (isReported && group.passedUnchosen.contains(log.id.number())) {
-            assertThat(position).as("reported as lost after %s", history).isLessThan(log.start);
         } else if (isReported) {
             assertThat(log.deleted.subSet(position, log.start))
                     .as("reported as lost after %s", history)

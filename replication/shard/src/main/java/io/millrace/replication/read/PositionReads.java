@@ -111,6 +111,30 @@ public final class PositionReads {
         });
     }
 
+    /** Returns false only if [from, to) certainly has no stored record. Faults: UNKNOWN_PARTITION. */
+    public boolean retainsRecords(PartitionId partition, long from, long to) {
+        return read(
+                partition, (rows, stored) -> presence.hasRecords(rows, stored, Math.max(from, stored.logStart()), to));
+    }
+
+    /**
+     * Adds to a trim from where on it deletes no record. The partition stores that for the positions that
+     * {@link #advancesBefore} cannot move: those that nobody has chosen, and those that do not exist yet.
+     */
+    public ShardCommand.TrimPartition withEmptyFrom(Rows rows, ShardCommand.TrimPartition trim) {
+        Partition stored = PartitionRow.find(rows, trim.partition());
+        // Only a time order proves that the cluster's formats have the field.
+        if (stored == null
+                || stored.times() == null
+                || stored.write().isMirror()
+                || trim.logStart() <= stored.logStart()
+                || trim.logStart() > stored.logEnd()) {
+            return trim;
+        }
+        long from = presence.emptyFrom(rows, stored, trim.logStart());
+        return from < trim.logStart() ? trim.withEmptyFrom(from) : trim;
+    }
+
     private <T> T read(PartitionId partition, BiFunction<Rows, Partition, T> read) {
         return Objects.requireNonNull(groups.partitions().<T>read(partition, (rows, handle) -> {
             Partition stored = PartitionRow.get(rows, handle);

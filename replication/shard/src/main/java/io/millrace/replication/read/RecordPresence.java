@@ -40,7 +40,26 @@ record RecordPresence(ExtentSource log) {
         if (from >= end) {
             return false;
         }
-        return from < partition.logStart() || isRecord(rows, partition, end - 1) || search(rows, partition, from, end);
+        if (from < partition.emptyFrom()) {
+            return true;
+        }
+        long first = Math.max(from, partition.logStart());
+        return first < end && (isRecord(rows, partition, end - 1) || search(rows, partition, first, end));
+    }
+
+    /** Returns the lowest offset from which there is certainly no record up to {@code to}. */
+    long emptyFrom(Rows rows, Partition partition, long to) {
+        long from = to;
+        // The step doubles until it meets a record, and then halves.
+        boolean hasMetRecord = false;
+        for (long step = 1; step > 0; step = hasMetRecord ? step / 2 : step * 2) {
+            if (step > from || hasRecords(rows, partition, from - step, from)) {
+                hasMetRecord = true;
+            } else {
+                from -= step;
+            }
+        }
+        return from;
     }
 
     /** Whether the index proves that an offset has a record. */

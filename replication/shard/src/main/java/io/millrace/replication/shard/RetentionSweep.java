@@ -114,7 +114,7 @@ public final class RetentionSweep {
         PositionReads positions = new PositionReads(shard.groups(), shard.stored());
         for (TrimPartition trim : trims) {
             var unused = shard.executeTogether(positions.advancesBefore(trim), deadline);
-            trimmed.add(shard.propose(trim, deadline));
+            trimmed.add(shard.propose(shard.withEmptyFrom(trim), deadline));
         }
         // A refused trim means that the partition was deleted, or has become a mirror, in the meantime.
         for (int i = 0; i < trims.size(); i++) {

@@ -30,6 +30,7 @@ import io.millrace.replication.read.GroupReads;
 import io.millrace.replication.read.LogStarts;
 import io.millrace.replication.read.MirrorReads;
 import io.millrace.replication.read.PartitionReader;
+import io.millrace.replication.read.PositionReads;
 import io.millrace.replication.read.QueueReads;
 import io.millrace.replication.read.ReadPlan;
 import io.millrace.replication.read.TransactionReads;
@@ -376,10 +377,14 @@ public final class Shard implements AutoCloseable {
             ShardCommand<R> command, long deadlineNanos) {
         return propose(
                         command instanceof TrimPartition trim
-                                ? reading(() -> reader.dated(starts.part(trim, Expiry.EXTENTS_AT_ONCE)))
+                                ? withEmptyFrom(reading(() -> reader.dated(starts.part(trim, Expiry.EXTENTS_AT_ONCE))))
                                 : command,
                         deadlineNanos)
                 .thenApply(CommandOutcome::new);
+    }
+
+    TrimPartition withEmptyFrom(TrimPartition trim) {
+        return Objects.requireNonNull(viewing(rows -> new PositionReads(groups(), stored).withEmptyFrom(rows, trim)));
     }
 
     /** Returns the commands that wait for appends. The shard must have been started. */

@@ -93,6 +93,11 @@ public record Partition(
         return Math.min(records, logEnd - logStart); // The first extent may begin below the log start.
     }
 
+    /** Returns the offset from which no record for readers was deleted; the log start if nothing more is known. */
+    public long emptyFrom() {
+        return times != null && times.empty().to() == logStart ? times.empty().from() : logStart;
+    }
+
     /** Returns the log end without trailing markers. */
     public long recordsEnd() {
         return markers.end() == logEnd ? markers.runStart() : logEnd;
@@ -168,9 +173,13 @@ public record Partition(
         if (times != null) {
             return times.after(part);
         }
-        return part.latenessBits() == TimeOrder.UNMEASURED
-                ? null
-                : TimeOrder.unmeasured(logStart, logEnd).after(part);
+        if (part.latenessBits() == TimeOrder.UNMEASURED) {
+            return null;
+        }
+        // A partition can have deleted markers before its first record.
+        long emptyFrom = logStart <= markers.end() ? Math.min(markers.runStart(), logStart) : logStart;
+        return TimeOrder.unmeasured(logStart, logEnd, TimeOrder.Empty.of(emptyFrom, logStart))
+                .after(part);
     }
 
     /**

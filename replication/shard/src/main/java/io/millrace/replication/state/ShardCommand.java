@@ -126,15 +126,28 @@ public sealed interface ShardCommand<R extends CommandResult> {
      *     maximum of the last extent that loses records
      * @param queues the queues that count their deleted messages as expired, which only the leader sets; needs formats 5. If
      *     these messages have very many rows, the log start rises only part of the way
+     * @param emptyFrom the offset from which there is no record for readers up to the new log start, which only the leader
+     *     sets; needs formats 5. Null: not known
      */
     record TrimPartition(
             PartitionId partition,
             long logStart,
             long mirrorVersion,
             @Nullable Long highestDeleted,
-            List<UUID> queues) implements ShardCommand<PartitionTrimmed> {
+            List<UUID> queues,
+            @Nullable Long emptyFrom)
+            implements ShardCommand<PartitionTrimmed> {
         public TrimPartition {
             queues = List.copyOf(queues);
+        }
+
+        public TrimPartition(
+                PartitionId partition,
+                long logStart,
+                long mirrorVersion,
+                @Nullable Long highestDeleted,
+                List<UUID> queues) {
+            this(partition, logStart, mirrorVersion, highestDeleted, queues, null);
         }
 
         public TrimPartition(PartitionId partition, long logStart, long mirrorVersion) {
@@ -143,6 +156,10 @@ public sealed interface ShardCommand<R extends CommandResult> {
 
         public TrimPartition(PartitionId partition, long logStart) {
             this(partition, logStart, WriteState.LOCAL);
+        }
+
+        public TrimPartition withEmptyFrom(long offset) {
+            return new TrimPartition(partition, logStart, mirrorVersion, highestDeleted, queues, offset);
         }
 
         @Override

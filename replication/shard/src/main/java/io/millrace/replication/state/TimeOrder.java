@@ -15,8 +15,9 @@ import java.util.List;
  * @param highestDeleted no deleted record has had a higher timestamp; -1: none was deleted
  * @param coversAllDeleted false if {@code highestDeleted} omits some deleted records: they were deleted before formats 5,
  *     or by the source of a mirror
+ * @param empty the last deleted offsets that had no record for readers
  */
-public record TimeOrder(List<Step> steps, long highestDeleted, boolean coversAllDeleted) {
+public record TimeOrder(List<Step> steps, long highestDeleted, boolean coversAllDeleted, Empty empty) {
     /** The lateness of a batch whose timestamps were not measured. */
     public static final int UNMEASURED = -1;
 
@@ -31,13 +32,23 @@ public record TimeOrder(List<Step> steps, long highestDeleted, boolean coversAll
         }
     }
 
+    /** The offsets [from, to) had only markers and aborted records, or were unused. */
+    public record Empty(long from, long to) {
+        public static final Empty NONE = new Empty(0, 0);
+
+        public static Empty of(long from, long to) {
+            return from < to ? new Empty(from, to) : NONE;
+        }
+    }
+
     public TimeOrder {
         steps = List.copyOf(steps);
     }
 
     /** Returns the order of a partition whose existing records were not measured. */
-    static TimeOrder unmeasured(long logStart, long logEnd) {
-        return new TimeOrder(logStart < logEnd ? List.of(new Step(logEnd, MAX_BITS)) : List.of(), -1, logStart == 0);
+    static TimeOrder unmeasured(long logStart, long logEnd, Empty empty) {
+        return new TimeOrder(
+                logStart < logEnd ? List.of(new Step(logEnd, MAX_BITS)) : List.of(), -1, logStart == 0, empty);
     }
 
     /** Returns the highest lateness in a batch that follows a running maximum, in bits. */
@@ -56,7 +67,7 @@ public record TimeOrder(List<Step> steps, long highestDeleted, boolean coversAll
             }
             previous = step;
         }
-        return highestDeleted >= -1;
+        return highestDeleted >= -1 && empty.from >= 0 && empty.from <= empty.to;
     }
 
     /** Returns the order after a batch. */
@@ -72,14 +83,15 @@ public record TimeOrder(List<Step> steps, long highestDeleted, boolean coversAll
             }
         }
         next.add(new Step(part.lastOffset() + 1, bits));
-        return new TimeOrder(next, highestDeleted, coversAllDeleted);
+        return new TimeOrder(next, highestDeleted, coversAllDeleted, empty);
     }
 
-    /** Returns the order after the records below an offset were deleted. */
-    public TimeOrder trimmed(long logStart, long highest, boolean coversAll) {
+    /** Returns the order after the records below an offset were deleted, of which those from {@code emptyFrom} on were not for readers. */
+    public TimeOrder trimmed(long logStart, long highest, boolean coversAll, long emptyFrom) {
         return new TimeOrder(
                 steps.stream().filter(step -> step.end > logStart).toList(),
                 Math.max(highestDeleted, highest),
-                coversAll);
+                coversAll,
+                Empty.of(emptyFrom, logStart));
     }
 }

@@ -193,7 +193,8 @@ class TimeRangeModelTest {
 
         assertThat(HexFormat.of().formatHex(query((rows, partition) -> PartitionRow.encode(partition))))
                 .startsWith("05")
-                .endsWith("00000000000000c8" + "01" + "02" + "000000000000000303" + "000000000000000401");
+                .endsWith("00000000000000c8" + "01" + "00".repeat(16) + "02" + "000000000000000303"
+                        + "000000000000000401");
     }
 
     private SteppedShard shard() {

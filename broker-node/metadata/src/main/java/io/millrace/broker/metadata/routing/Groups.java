@@ -11,6 +11,7 @@ import io.millrace.protocol.Faults;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.Group;
 import io.millrace.replication.state.ShardCommand;
+import io.millrace.replication.state.Subscription;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -60,7 +61,7 @@ public final class Groups {
      */
     public UUID withoutMembers(QualifiedName name, long deadlineNanos) {
         checkNativeName(name);
-        FoundGroup found = commands.findGroup(name, deadlineNanos);
+        FoundGroup found = commands.findGroup(name, "", deadlineNanos);
         if (found != null && found.hasMembers()) {
             throw Faults.failed(
                     ErrorCode.GROUP_HAS_MEMBERS,
@@ -77,6 +78,12 @@ public final class Groups {
                 GroupName.resource(name),
                 deadlineNanos);
         return remember(name, created.group().id());
+    }
+
+    /** Returns a group's subscription to a topic, or null. Queries its home shard each time. */
+    public @Nullable Subscription subscription(QualifiedName name, String topic, long deadlineNanos) {
+        FoundGroup found = commands.findGroup(name, topic, deadlineNanos);
+        return found == null ? null : found.subscription();
     }
 
     /**
@@ -116,7 +123,7 @@ public final class Groups {
         if (inReplica != null) {
             return remember(name, inReplica);
         }
-        FoundGroup found = commands.findGroup(name, deadlineNanos);
+        FoundGroup found = commands.findGroup(name, "", deadlineNanos);
         return found == null ? null : remember(name, found.id());
     }
 

@@ -25,6 +25,7 @@ import io.millrace.replication.state.Producer;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.UnknownEntryException;
 import io.millrace.replication.state.command.CommandTypes;
+import io.millrace.replication.state.command.GroupCommands;
 import io.millrace.replication.state.mirror.MirrorCommand.SetWriteMode;
 import io.millrace.replication.state.row.MembersRow;
 import java.util.ArrayList;
@@ -312,10 +313,15 @@ public final class ShardCommands {
                 });
     }
 
-    /** Returns a group as the leader of its home shard knows it; null: there is none of that name. */
+    /**
+     * Returns a group as the leader of its home shard knows it; null: there is none of that name.
+     *
+     * @param topic whose subscription is wanted; empty: none
+     */
     @Nullable
-    FoundGroup findGroup(QualifiedName name, long deadlineNanos) {
-        FindGroupRequest.Builder request = FindGroupRequest.newBuilder().setName(name.key());
+    FoundGroup findGroup(QualifiedName name, String topic, long deadlineNanos) {
+        FindGroupRequest.Builder request =
+                FindGroupRequest.newBuilder().setName(name.key()).setTopic(topic);
         FindGroupResponse response = router.await(
                 deadlineNanos,
                 scope -> router.atLeader(
@@ -327,7 +333,10 @@ public final class ShardCommands {
                                 request.setShard(home.shard()).build())));
         return response.getGroupId().isEmpty()
                 ? null
-                : new FoundGroup(IdBytes.id(response.getGroupId()), response.getHasMembers());
+                : new FoundGroup(
+                        IdBytes.id(response.getGroupId()),
+                        response.getHasMembers(),
+                        response.hasSubscription() ? GroupCommands.subscription(response.getSubscription()) : null);
     }
 
     private FindGroupResponse handleFindGroup(FindGroupRequest request) {
@@ -336,8 +345,13 @@ public final class ShardCommands {
         if (group == null || group.state() != Group.State.LIVE) {
             return FindGroupResponse.getDefaultInstance();
         }
-        return FindGroupResponse.newBuilder()
-                .setGroupId(IdBytes.of(group.id()))
+        FindGroupResponse.Builder response = FindGroupResponse.newBuilder();
+        if (!request.getTopic().isEmpty()) {
+            home.groups().subscriptions(group.id()).stream()
+                    .filter(one -> one.topic().equals(request.getTopic()))
+                    .forEach(one -> response.setSubscription(GroupCommands.encode(one)));
+        }
+        return response.setGroupId(IdBytes.of(group.id()))
                 .setHasMembers(hasClassicMembers(home, group)
                         || home.groups().owners(group.id()).stream().anyMatch(one -> one.owner() != null))
                 .build();

@@ -52,7 +52,7 @@ import org.jspecify.annotations.Nullable;
  * Commands about groups, applied in their home shard. Positions are stored in the shards of their partitions, so
  * {@link #drop} is sent to those shards too.
  */
-final class GroupCommands {
+public final class GroupCommands {
     /** The start of a subscription that ends. Earlier releases refuse it, whereas they would ignore a new field. */
     private static final int ENDED = 5;
 
@@ -361,14 +361,17 @@ final class GroupCommands {
         out.setGroupId(bytes(command.group()));
         command.ended()
                 .forEach(topic -> out.addSubscriptionsBuilder().setTopic(topic).setStart(ENDED));
-        for (Subscription one : command.subscriptions()) {
-            out.addSubscriptionsBuilder()
-                    .setTopic(one.topic())
-                    .setTopicId(bytes(one.topicId()))
-                    .setPartitions(one.partitions())
-                    .setStart(one.start().number())
-                    .setValue(one.value());
-        }
+        command.subscriptions().forEach(one -> out.addSubscriptions(encode(one)));
+    }
+
+    public static io.millrace.internal.v1.Subscription encode(Subscription one) {
+        return io.millrace.internal.v1.Subscription.newBuilder()
+                .setTopic(one.topic())
+                .setTopicId(bytes(one.topicId()))
+                .setPartitions(one.partitions())
+                .setStart(one.start().number())
+                .setValue(one.value())
+                .build();
     }
 
     private static Subscribe decodeSubscribe(io.millrace.internal.v1.Subscribe.Builder in) {
@@ -384,7 +387,7 @@ final class GroupCommands {
         return new Subscribe(uuid(in.getGroupId()), begun, ended);
     }
 
-    private static Subscription subscription(io.millrace.internal.v1.Subscription in) {
+    public static Subscription subscription(io.millrace.internal.v1.Subscription in) {
         Subscription.Start start = Subscription.Start.of(in.getStart());
         if (start == null) {
             throw new UnknownEntryException("unknown start position " + in.getStart() + " in a subscription");

@@ -40,6 +40,7 @@ import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Commands about partitions and their producers. */
@@ -83,7 +84,8 @@ final class PartitionCommands {
                                     in.getLogStart(),
                                     in.getMirrorVersion(),
                                     in.hasHighestDeleted() ? in.getHighestDeleted() : null,
-                                    map(in.getQueueIdsList(), WireValues::uuid)),
+                                    map(in.getQueueIdsList(), WireValues::uuid),
+                                    in.hasEmptyFrom() ? in.getEmptyFrom() : null),
                             PartitionCommands::trim)
                     .forwarded(
                             wire -> wire.getPartitionTrimmedBuilder(),
@@ -197,7 +199,8 @@ final class PartitionCommands {
         // A running maximum covers all earlier records, but not those that the source of a mirror had already deleted.
         boolean coversAll =
                 !partition.write().isMirror() && (times.coversAllDeleted() || (measured == null && last != null));
-        return partition.with(times.trimmed(start, highest, coversAll));
+        return partition.with(
+                times.trimmed(start, highest, coversAll, Objects.requireNonNullElse(command.emptyFrom(), start)));
     }
 
     private static CommandResult expireProducers(ExpireProducers command, Rows rows) {
@@ -231,6 +234,9 @@ final class PartitionCommands {
                 .addAllQueueIds(map(command.queues(), WireValues::bytes));
         if (command.highestDeleted() != null) {
             out.setHighestDeleted(command.highestDeleted());
+        }
+        if (command.emptyFrom() != null) {
+            out.setEmptyFrom(command.emptyFrom());
         }
     }
 

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * {@link MarkerBounds}, i64 each. Only a partition that has had a marker uses it. Version 4
  * (formats 3) also adds the {@link WriteState}: mode u8, version and promotion offset i64. Only a partition that has been
  * read-only or a mirror uses it. Version 5 (formats 5) also adds the {@link TimeOrder}: highest deleted timestamp i64,
- * whether it covers all deleted records u8, the number of steps u8, and for each step its end i64 and bits u8.
+ * whether it covers all deleted records u8, both ends of the deleted offsets without records i64, the number of steps u8, and
+ * for each step its end i64 and bits u8.
  *
  * <p>Lookup, version 1: {@code 'I' topic 16 B, number i32} → handle u32.
  */
@@ -39,7 +40,7 @@ public final class PartitionRow {
     private static final byte VERSION_WITH_MODE = 4;
     private static final int SIZE_WITH_MODE = SIZE_WITH_MARKERS + 1 + 2 * 8;
     private static final byte VERSION_WITH_TIMES = 5;
-    private static final int SIZE_WITH_TIMES = SIZE_WITH_MODE + 8 + 2;
+    private static final int SIZE_WITH_TIMES = SIZE_WITH_MODE + 3 * 8 + 2;
     private static final int STEP_SIZE = 8 + 1;
 
     private PartitionRow() {}
@@ -140,6 +141,7 @@ public final class PartitionRow {
         }
         if (times != null) {
             out.putLong(times.highestDeleted()).put((byte) (times.coversAllDeleted() ? 1 : 0));
+            out.putLong(times.empty().from()).putLong(times.empty().to());
             out.put((byte) times.steps().size());
             times.steps().forEach(step -> out.putLong(step.end()).put((byte) step.bits()));
         }
@@ -195,11 +197,12 @@ public final class PartitionRow {
     private static TimeOrder times(ByteBuffer in) {
         long highestDeleted = in.getLong();
         boolean coversAllDeleted = in.get() != 0;
+        TimeOrder.Empty empty = new TimeOrder.Empty(in.getLong(), in.getLong());
         TimeOrder.Step[] steps = new TimeOrder.Step[Byte.toUnsignedInt(in.get())];
         for (int i = 0; i < steps.length; i++) {
             steps[i] = new TimeOrder.Step(in.getLong(), in.get());
         }
-        return new TimeOrder(List.of(steps), highestDeleted, coversAllDeleted);
+        return new TimeOrder(List.of(steps), highestDeleted, coversAllDeleted, empty);
     }
 
     private static WriteState writeState(ByteBuffer in) {

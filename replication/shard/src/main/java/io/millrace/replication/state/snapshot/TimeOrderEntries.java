@@ -10,7 +10,9 @@ final class TimeOrderEntries {
     static SnapshotEntry.TimeOrder entry(TimeOrder times) {
         SnapshotEntry.TimeOrder.Builder entry = SnapshotEntry.TimeOrder.newBuilder()
                 .setHighestDeleted(times.highestDeleted())
-                .setCoversAllDeleted(times.coversAllDeleted());
+                .setCoversAllDeleted(times.coversAllDeleted())
+                .setEmptyFrom(times.empty().from())
+                .setEmptyTo(times.empty().to());
         times.steps().forEach(step -> entry.addStepsBuilder().setEnd(step.end()).setBits(step.bits()));
         return entry.build();
     }
@@ -21,6 +23,7 @@ final class TimeOrderEntries {
                         .map(step -> new TimeOrder.Step(step.getEnd(), step.getBits()))
                         .toList(),
                 entry.getHighestDeleted(),
-                entry.getCoversAllDeleted());
+                entry.getCoversAllDeleted(),
+                new TimeOrder.Empty(entry.getEmptyFrom(), entry.getEmptyTo()));
     }
 }

@@ -177,6 +177,12 @@ class CommandTypesTest {
                         + " f20106080210031804");
     }
 
+    @Test
+    void aTrimThatEndsWithoutRecordsHasItsGoldenBytes() throws IOException {
+        example(new TrimPartition(PARTITION, 7).withEmptyFrom(5), new PartitionTrimmed(2, 3, 4))
+                .check("f2011a0a140a1000000000000000010000000000000002100510073005 f20106080210031804");
+    }
+
     private record Example<R extends CommandResult>(ShardCommand<R> command, R result) {
         void check(String line) throws IOException {
             byte[] request = HexFormat.of().parseHex(line.substring(0, line.indexOf(' ')));
