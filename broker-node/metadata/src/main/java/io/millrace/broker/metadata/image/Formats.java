@@ -29,7 +29,7 @@ public final class Formats {
         /** A trim names the work queues that count its messages as expired. */
         COUNTED_TRIMS(5),
 
-        /** A partition stores how late its records are, the highest timestamp that it has deleted, and where its deleted records end. */
+        /** A partition stores how late its records are, and the highest timestamp and the end of those that it has deleted. */
         TIME_ORDER(5),
 
         /** The state of a named producer has a hash of the records of each recent request. */
