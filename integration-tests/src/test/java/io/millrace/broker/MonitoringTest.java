@@ -234,7 +234,7 @@ class MonitoringTest {
     void theRunbookHasASectionForEachAlert() throws IOException {
         Set<String> sections = new TreeSet<>();
         Files.readAllLines(RUNBOOK).stream()
-                .filter(line -> line.startsWith("## "))
+                .filter(line -> line.startsWith("## Millrace"))
                 .forEach(line -> sections.add(line.substring(3)));
         Set<String> names = new TreeSet<>();
         for (JsonNode rule : alerts()) {
