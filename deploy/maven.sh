@@ -56,7 +56,7 @@ publish() { # MODULE JAR "ROOT:FOLDER..." PACKAGE...
 
 publish client-sdk "$built/millrace-client-sdk.jar" \
     "client-sdk/src/main/java:io common/src/main/java:io/millrace/common common/src/main/java:io/millrace/time proto/src/main/java:io/millrace/error proto/src/main/java:io/millrace/management proto/src/main/java:io/millrace/record" \
-    io.millrace.client io.millrace.client.json io.millrace.client.metrics io.millrace.client.protobuf io.millrace.error io.millrace.management
+    io.millrace.client io.millrace.client.admin io.millrace.client.json io.millrace.client.metrics io.millrace.client.protobuf io.millrace.error io.millrace.management
 publish test-kit "$built/millrace-test-kit.jar" test-kit/src/main/java:io io.millrace.testkit
 publish spring-boot-starter "$home/spring-boot-starter/target/millrace-spring-boot-starter-$version.jar" spring-boot-starter/src/main/java:io io.millrace.spring
 put millrace-bom "$built/poms/millrace-bom.pom" .pom

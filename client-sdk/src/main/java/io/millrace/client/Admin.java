@@ -2,61 +2,42 @@ package io.millrace.client;
 
 import static io.millrace.v1.AdminServiceGrpc.getAddPartitionsMethod;
 import static io.millrace.v1.AdminServiceGrpc.getAlterTopicConfigMethod;
-import static io.millrace.v1.AdminServiceGrpc.getCanStopBrokerMethod;
-import static io.millrace.v1.AdminServiceGrpc.getChangeBrokerMethod;
 import static io.millrace.v1.AdminServiceGrpc.getCreateTopicMethod;
 import static io.millrace.v1.AdminServiceGrpc.getDeleteTopicMethod;
-import static io.millrace.v1.AdminServiceGrpc.getDescribeClusterMethod;
 import static io.millrace.v1.AdminServiceGrpc.getDescribeTopicMethod;
 import static io.millrace.v1.AdminServiceGrpc.getEraseRecordsMethod;
-import static io.millrace.v1.AdminServiceGrpc.getFinalizeFormatsMethod;
 import static io.millrace.v1.AdminServiceGrpc.getListTopicsMethod;
-import static io.millrace.v1.AdminServiceGrpc.getReadHistoryMethod;
-import static io.millrace.v1.AdminServiceGrpc.getSetReplicationMethod;
 import static io.millrace.v1.AdminServiceGrpc.getSetTopicReadOnlyMethod;
 import static io.millrace.v1.AdminServiceGrpc.getTrimTopicMethod;
-import static io.millrace.v1.AdminServiceGrpc.getVerifyReplicasMethod;
-import static io.millrace.v1.BrokerServiceGrpc.getDescribeBrokerMethod;
 import static io.millrace.v1.FetchServiceGrpc.getListOffsetsMethod;
 
 import com.google.protobuf.ByteString;
+import io.millrace.client.admin.ClusterAdmin;
+import io.millrace.client.admin.ErasureReceipt;
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.cluster.PartitionCalls;
+import io.millrace.client.cluster.UnaryCalls;
 import io.millrace.client.transport.ServerStream;
 import io.millrace.client.transport.Unary;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultCodec;
 import io.millrace.error.FaultException;
-import io.millrace.management.BrokerDetails;
-import io.millrace.management.wire.BrokerWire;
 import io.millrace.v1.AddPartitionsRequest;
 import io.millrace.v1.AlterTopicConfigRequest;
-import io.millrace.v1.BrokerChange;
-import io.millrace.v1.CanStopBrokerRequest;
-import io.millrace.v1.CanStopBrokerResponse;
-import io.millrace.v1.ChangeBrokerRequest;
 import io.millrace.v1.CreateTopicRequest;
 import io.millrace.v1.DeleteTopicRequest;
-import io.millrace.v1.DescribeBrokerRequest;
-import io.millrace.v1.DescribeClusterRequest;
 import io.millrace.v1.DescribeTopicRequest;
 import io.millrace.v1.EraseRecordsRequest;
-import io.millrace.v1.FinalizeFormatsRequest;
 import io.millrace.v1.ListOffsetsRequest;
 import io.millrace.v1.ListTopicsRequest;
 import io.millrace.v1.ListTopicsResponse;
 import io.millrace.v1.OffsetAnswer;
 import io.millrace.v1.OffsetQuery;
-import io.millrace.v1.ReadHistoryRequest;
-import io.millrace.v1.ReadHistoryResponse;
 import io.millrace.v1.RecordPlace;
-import io.millrace.v1.SetReplicationRequest;
 import io.millrace.v1.SetTopicReadOnlyRequest;
 import io.millrace.v1.TrimTopicRequest;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -72,9 +53,8 @@ import java.util.function.Consumer;
  * and throws a {@link MillraceException} on failure. If the response to a create or delete request is lost, the call
  * throws an {@link IndeterminateException}; check the outcome before retrying.
  */
-public final class Admin {
+public final class Admin extends ClusterAdmin {
     private static final int TOPICS_PER_PAGE = 1_000;
-    private static final Duration STOP_CHECK_TIMEOUT = Duration.ofSeconds(10);
 
     private final ClusterView cluster;
     private final PartitionCalls calls;
@@ -82,12 +62,12 @@ public final class Admin {
 
     private final UnaryCalls brokers;
 
-    Admin(ClusterView cluster, Positions positions, long timeoutNanos) {
-        this.cluster = cluster;
+    Admin(UnaryCalls brokers, Positions positions) {
+        super(brokers);
+        this.cluster = brokers.cluster();
         this.calls = new PartitionCalls(cluster);
         this.positions = positions;
-
-        this.brokers = new UnaryCalls(cluster, timeoutNanos);
+        this.brokers = brokers;
     }
 
     public TopicDescription createTopic(NewTopic topic) {
@@ -215,52 +195,6 @@ public final class Admin {
         return begun;
     }
 
-    /** Describes the brokers, shards, replicas and health of the cluster. Takes a second if a broker is unreachable. */
-    public ClusterDescription describeCluster() {
-        return Wire.cluster(brokers.call(
-                Unary.of(getDescribeClusterMethod()),
-                DescribeClusterRequest.newBuilder().setWithHealth(true).build()));
-    }
-
-    /** Describes the version, listeners and settings of a broker. */
-    public BrokerDetails describeBroker(int broker) {
-        var request = DescribeBrokerRequest.newBuilder().setBroker(broker).build();
-        return BrokerWire.decode(brokers.call(Unary.of(getDescribeBrokerMethod()), request));
-    }
-
-    /**
-     * Returns the responding broker's metrics for the last hour.
-     *
-     * @param figures metric names, such as {@code group.lag.records}, or empty for all
-     * @param of the topics, groups or queues to include, or empty for all
-     */
-    public FigureHistory history(Collection<String> figures, Collection<String> of) {
-        ReadHistoryResponse answer = brokers.call(
-                Unary.of(getReadHistoryMethod()),
-                ReadHistoryRequest.newBuilder()
-                        .addAllFigures(figures)
-                        .addAllOf(of)
-                        .build());
-        return new FigureHistory(
-                answer.getBroker(),
-                Instant.ofEpochMilli(answer.getNewestMillis()),
-                Duration.ofMillis(answer.getStepMillis()),
-                answer.getSeriesList().stream()
-                        .map(one -> new FigureHistory.Series(one.getFigure(), one.getOf(), one.getValuesList()))
-                        .toList());
-    }
-
-    /**
-     * Compares the replicas of each data shard at the same log index, and optionally reads all their data. Blocks
-     * without a timeout until every shard has a result; an interrupt cancels the verification.
-     */
-    public void verifyReplicas(Verification.Request request, Verification.Listener listener) {
-        brokers.stream(
-                ServerStream.of(getVerifyReplicasMethod()),
-                VerificationWire.request(request),
-                event -> VerificationWire.tell(event, listener));
-    }
-
     /**
      * Erases all existing records whose key has exactly these bytes from the files of all replicas. Other records keep their offsets.
      *
@@ -326,127 +260,6 @@ public final class Admin {
                     null);
         }
         return found;
-    }
-
-    /**
-     * Checks whether a broker can stop without making a shard unavailable. Only replicas that catch up during the call
-     * count, so it takes up to four seconds. The answer reserves nothing: stop one broker at a time.
-     */
-    public StopAssessment canStopBroker(int broker) {
-        CanStopBrokerResponse response = brokers.await(
-                Unary.of(getCanStopBrokerMethod()),
-                CanStopBrokerRequest.newBuilder().setBroker(broker).build(),
-                STOP_CHECK_TIMEOUT);
-        return new StopAssessment(
-                broker,
-                response.getCanStop(),
-                response.getObstaclesList().stream()
-                        .map(one -> new StopAssessment.Obstacle(one.getShard(), one.getReason()))
-                        .toList());
-    }
-
-    /**
-     * Assigns a broker its share of replicas and leaders, and reverts its drain or removal. Returns once the moves are
-     * planned; {@link #describeCluster} shows their progress. Idempotent, like the other broker changes.
-     *
-     * @return the planned moves
-     */
-    public List<ClusterDescription.Move> addBroker(int broker) {
-        return change(BrokerChange.ADD, broker, 0);
-    }
-
-    /**
-     * Moves all replicas and leaders off a broker.
-     *
-     * @throws InvalidRequestException if the remaining brokers cannot host them
-     */
-    public List<ClusterDescription.Move> drainBroker(int broker) {
-        return change(BrokerChange.DRAIN, broker, 0);
-    }
-
-    /**
-     * Gives every shard three or five replicas. Returns the planned moves.
-     *
-     * @throws InvalidRequestException if too few brokers are active
-     */
-    public List<ClusterDescription.Move> setReplication(int replication) {
-        SetReplicationRequest request =
-                SetReplicationRequest.newBuilder().setReplication(replication).build();
-        return brokers.call(Unary.of(getSetReplicationMethod()), request).getMovesList().stream()
-                .map(Wire::move)
-                .toList();
-    }
-
-    /** Drains a running or failed broker by moving all its replicas to {@code successor}. */
-    public List<ClusterDescription.Move> replaceBroker(int broker, int successor) {
-        return change(BrokerChange.REPLACE, broker, successor);
-    }
-
-    /**
-     * Removes a broker from the cluster. It is rejected until {@link #addBroker} readmits it.
-     *
-     * @throws InvalidRequestException if it still hosts replicas
-     */
-    public void removeBroker(int broker) {
-        change(BrokerChange.REMOVE, broker, 0);
-    }
-
-    /**
-     * Revokes a broker's certificates with an earlier notBefore time, and closes the inter-broker connections that use
-     * them.
-     *
-     * @throws InvalidRequestException if the broker still uses such a certificate
-     */
-    public void revokeCertificates(int broker, Instant before) {
-        brokers.call(
-                Unary.of(getChangeBrokerMethod()),
-                ChangeBrokerRequest.newBuilder()
-                        .setChange(BrokerChange.REVOKE_CERTIFICATES)
-                        .setBroker(broker)
-                        .setCertificatesSinceMillis(before.toEpochMilli())
-                        .build());
-    }
-
-    /**
-     * Finalizes an upgrade. The cluster switches to the newest format version that all brokers support, and rejects
-     * older brokers from then on. Fails if a broker is unreachable.
-     *
-     * @return the new format version, as in {@link ClusterDescription#formats}
-     */
-    public int finalizeFormats() {
-        return brokers.call(Unary.of(getFinalizeFormatsMethod()), FinalizeFormatsRequest.getDefaultInstance())
-                .getFormats();
-    }
-
-    private List<ClusterDescription.Move> change(BrokerChange change, int broker, int successor) {
-        ChangeBrokerRequest request = ChangeBrokerRequest.newBuilder()
-                .setChange(change)
-                .setBroker(broker)
-                .setSuccessor(successor)
-                .build();
-        return brokers.call(Unary.of(getChangeBrokerMethod()), request).getMovesList().stream()
-                .map(Wire::move)
-                .toList();
-    }
-
-    /** Returns the calls that control which shards store which partitions. */
-    public Balancing balancing() {
-        return new Balancing(brokers);
-    }
-
-    /** Returns the calls that limit what namespaces and users consume. */
-    public Quotas quotas() {
-        return new Quotas(brokers);
-    }
-
-    /** Returns the calls that take, list and restore backups. */
-    public Backups backups() {
-        return new Backups(brokers);
-    }
-
-    /** Returns the calls that copy topics from Kafka or from another Millrace cluster. */
-    public Mirrors mirrors() {
-        return new Mirrors(brokers);
     }
 
     /** Looks up the offset of {@code place} in each partition. */

@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * Reads records from partitions, either standalone or as part of a group. Not thread safe, except for {@link #wakeup}.
  * Records are prefetched up to a size limit.
  *
- * <p>Reading starts at the log start unless a seek or a claim sets another position. The consumer never skips records:
+ * <p>Reading starts at the log start unless a seek, a replay or a group sets another position. The consumer never skips records:
  * if one cannot be read, {@link #poll} keeps throwing until the caller seeks past it. The polls in between return the
  * records of the other partitions.
  */
@@ -554,23 +554,6 @@ public final class Consumer implements AutoCloseable {
         }
     }
 
-    /**
-     * Claims partitions for a group, fencing their previous owners and replacing this consumer's assignment. Reading
-     * starts at the group's committed offsets, or at {@code start} if there are none. If retention has deleted unread
-     * records, the result contains the lost range and {@link #poll} throws until the caller seeks past it.
-     */
-    public Map<TopicPartition, ClaimedPosition> claim(
-            String ofGroup, Collection<TopicPartition> partitions, StartAt start) {
-        check(partitions);
-        leave();
-        Map<TopicPartition, ClaimedPosition> claimed =
-                positions.claim(ofGroup, claimant, partitions, Wire.startPoint(start));
-        assign(List.of());
-        group = ofGroup;
-        claimed.forEach((partition, position) -> take(ofGroup, partition, position));
-        return claimed;
-    }
-
     /** Adds a partition that was claimed for the group. */
     void take(String ofGroup, TopicPartition partition, ClaimedPosition position) {
         group = ofGroup;
@@ -718,7 +701,7 @@ public final class Consumer implements AutoCloseable {
     String requireGroup() {
         String present = group;
         if (present == null) {
-            throw new IllegalStateException("the consumer has no group; call join or claim first");
+            throw new IllegalStateException("the consumer has no group; call join, or replay with Replay.group, first");
         }
         return present;
     }

@@ -4,6 +4,7 @@ import static io.millrace.v1.FetchServiceGrpc.getDecodeMethod;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.millrace.client.cluster.UnaryCalls;
 import io.millrace.client.transport.Unary;
 import io.millrace.record.SchemaIds;
 import io.millrace.v1.DecodeRequest;

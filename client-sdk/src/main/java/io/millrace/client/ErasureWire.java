@@ -1,5 +1,6 @@
 package io.millrace.client;
 
+import io.millrace.client.admin.ErasureReceipt;
 import io.millrace.v1.ErasedBackups;
 import io.millrace.v1.ErasureProgress;
 import java.time.Instant;

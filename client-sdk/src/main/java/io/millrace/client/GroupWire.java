@@ -1,5 +1,6 @@
 package io.millrace.client;
 
+import io.millrace.client.transport.SameName;
 import io.millrace.client.transport.StatusTranslator;
 import io.millrace.v1.DescribeGroupResponse;
 import io.millrace.v1.ErrorDetail;

@@ -9,7 +9,7 @@ import static io.millrace.v1.GroupServiceGrpc.getPauseGroupMethod;
 import static io.millrace.v1.GroupServiceGrpc.getResetGroupMethod;
 import static io.millrace.v1.GroupServiceGrpc.getResumeGroupMethod;
 
-import io.millrace.client.cluster.ClusterView;
+import io.millrace.client.cluster.UnaryCalls;
 import io.millrace.client.transport.Unary;
 import io.millrace.v1.DeleteGroupRequest;
 import io.millrace.v1.DeleteOffsetsRequest;
@@ -21,8 +21,10 @@ import io.millrace.v1.ResetGroupRequest;
 import io.millrace.v1.ResumeGroupRequest;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Administration of consumer groups. Thread safe. Each call blocks for at most the client's request timeout and throws
@@ -31,9 +33,11 @@ import java.util.List;
  */
 public final class Groups {
     private final UnaryCalls brokers;
+    private final Positions positions;
 
-    Groups(ClusterView cluster, long timeoutNanos) {
-        this.brokers = new UnaryCalls(cluster, timeoutNanos);
+    Groups(UnaryCalls brokers, Positions positions) {
+        this.brokers = brokers;
+        this.positions = positions;
     }
 
     /**
@@ -194,5 +198,30 @@ public final class Groups {
                         .setGroup(group)
                         .setTopic(topic)
                         .build());
+    }
+
+    /**
+     * Claims partitions for a group without reading them, and fences their previous owners. If the group has never read a
+     * topic, it begins there at {@code start}, in all partitions. An offset applies only to the claimed partitions. The call
+     * attempts all partitions and then throws the first failure.
+     */
+    public Map<TopicPartition, ClaimedPosition> claim(
+            String group, Collection<TopicPartition> partitions, StartAt start) {
+        return positions.claim(group, partitions, start);
+    }
+
+    /**
+     * Commits the offset of a partition after {@link #claim}.
+     *
+     * @param position the next offset to read
+     * @param ownerEpoch the epoch that the claim returned
+     * @param metadata application-defined text, at most 4,096 bytes
+     * @throws FencedException if another consumer has claimed the partition since
+     */
+    public void commit(String group, TopicPartition partition, long position, long ownerEpoch, String metadata) {
+        positions.commit(
+                group,
+                Map.of(partition, new Positions.Commit(position, ownerEpoch, -1, metadata)),
+                (each, committed) -> {});
     }
 }

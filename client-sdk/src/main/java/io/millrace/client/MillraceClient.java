@@ -1,7 +1,9 @@
 package io.millrace.client;
 
+import io.millrace.client.admin.AdminApis;
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.cluster.Routing;
+import io.millrace.client.cluster.UnaryCalls;
 import io.millrace.client.transport.BrokerAddress;
 import io.millrace.client.transport.ConnectionSettings;
 import io.millrace.client.transport.Connections;
@@ -25,7 +27,7 @@ import java.util.random.RandomGenerator;
  * A client for one cluster. Thread safe. Its producers, consumers and workers share its connections and metadata cache,
  * and are closed by {@link #close}.
  */
-public final class MillraceClient implements AutoCloseable {
+public final class MillraceClient extends AdminApis implements AutoCloseable {
     private static final AtomicInteger NUMBERS = new AtomicInteger();
 
     private final ClientConfig config;
@@ -42,8 +44,6 @@ public final class MillraceClient implements AutoCloseable {
     private final Positions positions;
     private final Groups groups;
     private final Queues queues;
-    private final Access access;
-    private final Namespaces namespaces;
     private final UnaryCalls calls;
     private final Members members;
     private final AtomicWrites atomicWrites;
@@ -86,11 +86,9 @@ public final class MillraceClient implements AutoCloseable {
                 random,
                 background);
         this.positions = new Positions(cluster, config.requestTimeout().toNanos(), random);
-        this.groups = new Groups(cluster, config.requestTimeout().toNanos());
-        this.queues = new Queues(cluster, config.requestTimeout().toNanos());
-        this.access = new Access(cluster, config.requestTimeout().toNanos());
-        this.namespaces = new Namespaces(cluster, config.requestTimeout().toNanos());
-        this.calls = new UnaryCalls(cluster, config.requestTimeout().toNanos());
+        this.calls = new UnaryCalls(cluster, config.requestTimeout().toNanos(), Failures::of);
+        this.groups = new Groups(calls, positions);
+        this.queues = new Queues(calls);
         this.members = new Members(
                 cluster, positions, config.clientId(), config.requestTimeout().toNanos(), time, random);
         this.atomicWrites = new AtomicWrites(
@@ -99,7 +97,7 @@ public final class MillraceClient implements AutoCloseable {
                 time,
                 random,
                 config.requestTimeout().toNanos());
-        this.admin = new Admin(cluster, positions, config.requestTimeout().toNanos());
+        this.admin = new Admin(calls, positions);
     }
 
     /** Returns whether the credentials are in files, which another program may replace. */
@@ -146,7 +144,7 @@ public final class MillraceClient implements AutoCloseable {
     /**
      * Creates an exactly-once read-process-write step.
      *
-     * @param consumer a consumer that has joined a group or claimed partitions
+     * @param consumer a consumer that has joined a group, or replays for one
      * @param change maps an input record to its output records, which must all go to one topic
      */
     public Transformation transform(Consumer consumer, Function<ConsumerRecord, List<ProducerRecord>> change) {
@@ -263,44 +261,9 @@ public final class MillraceClient implements AutoCloseable {
         return groups;
     }
 
-    /** Returns the API for authentication, users, tokens and ACLs. */
-    public Access access() {
-        return access;
-    }
-
-    /** Returns the admin API for namespaces. */
-    public Namespaces namespaces() {
-        return namespaces;
-    }
-
-    /** Returns the admin API for exchanges and bindings. */
-    public Exchanges exchanges() {
-        return new Exchanges(calls);
-    }
-
-    /** Returns the admin API for the queues of AMQP clients. */
-    public AmqpQueues amqpQueues() {
-        return new AmqpQueues(calls);
-    }
-
-    /** Returns the admin API for the policies of AMQP queues and exchanges. */
-    public Policies policies() {
-        return new Policies(calls);
-    }
-
     /** Returns the API of the schema registry. */
     public Schemas schemas() {
         return new Schemas(calls);
-    }
-
-    /** Returns the admin API for definitions files. */
-    public Definitions definitions() {
-        return new Definitions(calls);
-    }
-
-    /** Returns the admin API for the connections of AMQP clients. */
-    public ClientConnections clientConnections() {
-        return new ClientConnections(calls);
     }
 
     /** Returns the admin API for work queues. */
@@ -326,8 +289,12 @@ public final class MillraceClient implements AutoCloseable {
         return cluster;
     }
 
-    /** Returns the API for claiming partitions and committing offsets. */
-    public Positions positions() {
+    @Override
+    protected UnaryCalls calls() {
+        return calls;
+    }
+
+    Positions positions() {
         return positions;
     }
 

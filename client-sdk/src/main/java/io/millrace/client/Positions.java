@@ -7,6 +7,7 @@ import static io.millrace.v1.PositionServiceGrpc.getFetchPositionsMethod;
 import com.google.protobuf.ByteString;
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.cluster.PartitionCalls;
+import io.millrace.client.transport.SameName;
 import io.millrace.client.transport.Unary;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -39,11 +40,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Claims partitions and commits offsets for applications that do not use a {@link Consumer}. Thread safe. Each call
+ * Claims partitions and commits offsets. Thread safe. Each call
  * blocks for at most the client's request timeout and throws a {@link MillraceException} on failure. A call for several
  * partitions attempts all of them and then throws the first failure.
  */
-public final class Positions {
+final class Positions {
     private static final Logger LOG = LoggerFactory.getLogger(Positions.class);
 
     private final ClusterView cluster;
@@ -66,12 +67,8 @@ public final class Positions {
         return ByteString.copyFrom(id);
     }
 
-    /**
-     * Claims partitions for a group and fences their previous owners. If the group has never read a topic, it
-     * begins there at {@code start}, in all partitions. An offset applies only to the claimed partitions.
-     */
-    public Map<TopicPartition, ClaimedPosition> claim(
-            String group, Collection<TopicPartition> partitions, StartAt start) {
+    /** Claims partitions in the name of this client. */
+    Map<TopicPartition, ClaimedPosition> claim(String group, Collection<TopicPartition> partitions, StartAt start) {
         return claim(group, member, partitions, Wire.startPoint(start));
     }
 
@@ -111,15 +108,6 @@ public final class Positions {
                 result.getLogEnd(),
                 result.getLostFrom(),
                 result.getLostTo());
-    }
-
-    /**
-     * Commits offsets with the owner epochs of a claim.
-     *
-     * @throws FencedException if another consumer has claimed a partition
-     */
-    public void commit(String group, Map<TopicPartition, Commit> commits) {
-        commit(group, commits, (partition, position) -> {});
     }
 
     /** Passes each committed offset to {@code done}, also if another partition fails. */
@@ -278,7 +266,7 @@ public final class Positions {
     }
 
     /** Returns a group's committed offsets for all partitions of a topic, sorted by partition. */
-    public List<GroupPosition> of(String group, String topic) {
+    List<GroupPosition> of(String group, String topic) {
         try {
             List<GroupPosition> positions = new ArrayList<>();
             calls.forEachPartition(
@@ -337,8 +325,8 @@ public final class Positions {
      * @param leaderEpoch the leader epoch of the record before the position, or -1 if unknown
      * @param metadata application-defined text, at most 4,096 bytes
      */
-    public record Commit(long position, long ownerEpoch, int leaderEpoch, String metadata) {
-        public static Commit at(long position, long ownerEpoch) {
+    record Commit(long position, long ownerEpoch, int leaderEpoch, String metadata) {
+        static Commit at(long position, long ownerEpoch) {
             return new Commit(position, ownerEpoch, -1, "");
         }
     }

@@ -1,5 +1,6 @@
 package io.millrace.client;
 
+import io.millrace.client.admin.ClientConnections;
 import io.millrace.v1.ListConsumersResponse;
 import io.millrace.v1.QueueClient;
 import java.util.List;

@@ -5,6 +5,7 @@ import static io.millrace.v1.QueueServiceGrpc.getDescribeQueueMethod;
 import static io.millrace.v1.QueueServiceGrpc.getListConsumersMethod;
 import static io.millrace.v1.QueueServiceGrpc.getResolveDeadMessagesMethod;
 
+import io.millrace.client.cluster.UnaryCalls;
 import io.millrace.client.transport.Unary;
 import io.millrace.management.wire.DeadMessageTally;
 import io.millrace.protocol.Faults;

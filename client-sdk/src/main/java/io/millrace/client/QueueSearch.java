@@ -4,6 +4,7 @@ import static io.millrace.v1.QueueServiceGrpc.getBrowseQueueMethod;
 import static io.millrace.v1.QueueServiceGrpc.getDescribeQueueMethod;
 
 import io.millrace.client.SearchProgress.State;
+import io.millrace.client.cluster.UnaryCalls;
 import io.millrace.client.transport.Unary;
 import io.millrace.management.wire.SearchLimits;
 import io.millrace.management.wire.SearchTotals;

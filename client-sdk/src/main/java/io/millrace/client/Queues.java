@@ -1,5 +1,6 @@
 package io.millrace.client;
 
+import static io.millrace.v1.PolicyServiceGrpc.getPlanChangeMethod;
 import static io.millrace.v1.QueueServiceGrpc.getAlterQueueMethod;
 import static io.millrace.v1.QueueServiceGrpc.getBrowseQueueMethod;
 import static io.millrace.v1.QueueServiceGrpc.getCreateQueueMethod;
@@ -15,13 +16,15 @@ import static io.millrace.v1.QueueServiceGrpc.getRewindQueueMethod;
 import static io.millrace.v1.QueueServiceGrpc.getUnparkKeyMethod;
 
 import com.google.protobuf.ByteString;
-import io.millrace.client.cluster.ClusterView;
+import io.millrace.client.cluster.UnaryCalls;
 import io.millrace.client.transport.BrokerAddress;
+import io.millrace.client.transport.SameName;
 import io.millrace.client.transport.Unary;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.management.ChangeImpact;
+import io.millrace.management.wire.PolicyWire;
 import io.millrace.v1.AlterQueueRequest;
 import io.millrace.v1.BrowseQueueRequest;
 import io.millrace.v1.BrowseQueueResponse;
@@ -66,9 +69,8 @@ public final class Queues {
 
     private final UnaryCalls brokers;
 
-    Queues(ClusterView cluster, long timeoutNanos) {
-
-        this.brokers = new UnaryCalls(cluster, timeoutNanos);
+    Queues(UnaryCalls brokers) {
+        this.brokers = brokers;
     }
 
     /**
@@ -216,10 +218,10 @@ public final class Queues {
 
     /** Returns what {@link #alter} would do to the waiting messages, and changes nothing. */
     public ChangeImpact planAlter(String queue, QueueSettings settings) {
-        return new Policies(brokers)
-                .plan(PlanChangeRequest.newBuilder()
-                        .setAlterQueue(
-                                AlterQueueRequest.newBuilder().setQueue(queue).setSettings(settings(settings))));
+        PlanChangeRequest request = PlanChangeRequest.newBuilder()
+                .setAlterQueue(AlterQueueRequest.newBuilder().setQueue(queue).setSettings(settings(settings)))
+                .build();
+        return PolicyWire.decode(brokers.call(Unary.of(getPlanChangeMethod()), request));
     }
 
     /** Replaces all settings of a queue, so start from its current ones. The lease duration cannot be changed. */

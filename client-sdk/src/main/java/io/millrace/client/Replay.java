@@ -97,7 +97,7 @@ public final class Replay {
     }
 
     /**
-     * Claims the partitions for a group, as {@link Consumer#claim} does, and starts at its committed offsets. The replay's own
+     * Claims the partitions for a group, which fences their previous owners, and starts at its committed offsets. The replay's own
      * start applies where there are none. Offsets are committed only by {@link Consumer#commit}.
      */
     public Replay group(String name) {

@@ -9,6 +9,7 @@ import static io.millrace.v1.SchemaServiceGrpc.getListSubjectsMethod;
 import static io.millrace.v1.SchemaServiceGrpc.getRegisterSchemaMethod;
 
 import com.google.protobuf.ByteString;
+import io.millrace.client.cluster.UnaryCalls;
 import io.millrace.client.transport.Unary;
 import io.millrace.v1.AdoptSchemasRequest;
 import io.millrace.v1.CheckSchemaRequest;

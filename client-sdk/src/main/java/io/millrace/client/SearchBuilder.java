@@ -1,6 +1,7 @@
 package io.millrace.client;
 
 import com.google.protobuf.ByteString;
+import io.millrace.client.cluster.UnaryCalls;
 import io.millrace.error.FaultException;
 import io.millrace.v1.FieldFilter;
 import io.millrace.v1.HeaderFilter;

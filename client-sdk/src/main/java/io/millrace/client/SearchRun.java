@@ -2,6 +2,7 @@ package io.millrace.client;
 
 import static io.millrace.v1.FetchServiceGrpc.getSearchMethod;
 
+import io.millrace.client.cluster.UnaryCalls;
 import io.millrace.client.transport.ServerStream;
 import io.millrace.error.FaultException;
 import io.millrace.management.wire.SearchLimits;

@@ -1,5 +1,7 @@
 package io.millrace.client;
 
+import io.millrace.client.admin.MirrorTopic;
+import io.millrace.client.admin.Mirrors;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

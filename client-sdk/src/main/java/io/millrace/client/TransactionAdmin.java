@@ -4,6 +4,8 @@ import static io.millrace.v1.TransactionServiceGrpc.getAbortTransactionMethod;
 import static io.millrace.v1.TransactionServiceGrpc.getDescribeTransactionMethod;
 import static io.millrace.v1.TransactionServiceGrpc.getListTransactionsMethod;
 
+import io.millrace.client.cluster.UnaryCalls;
+import io.millrace.client.transport.SameName;
 import io.millrace.client.transport.Unary;
 import io.millrace.v1.AbortTransactionRequest;
 import io.millrace.v1.DescribeTransactionRequest;

@@ -1,15 +1,10 @@
 package io.millrace.client;
 
+import io.millrace.client.admin.MirrorTopic;
+import io.millrace.client.transport.SameName;
 import io.millrace.client.transport.StatusTranslator;
-import io.millrace.text.Addresses;
-import io.millrace.v1.BrokerDescription;
-import io.millrace.v1.DescribeClusterResponse;
-import io.millrace.v1.FaultTolerance;
-import io.millrace.v1.ReplicaDescription;
-import io.millrace.v1.SettingDifference;
-import io.millrace.v1.ShardDescription;
-import io.millrace.v1.ShardMove;
 import io.millrace.v1.StartPoint;
+import io.millrace.v1.TopicMirror;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -65,7 +60,15 @@ final class Wire {
                 topic.getBalance(),
                 List.copyOf(topic.getColocatedList()),
                 topic.getReadOnly(),
-                topic.hasMirror() ? MirrorWire.mirror(topic.getMirror()) : null);
+                topic.hasMirror() ? mirror(topic.getMirror()) : null);
+    }
+
+    private static TopicDescription.Mirror mirror(TopicMirror wire) {
+        return new TopicDescription.Mirror(
+                wire.getLink(),
+                wire.getSourceName(),
+                SameName.of(wire.getState(), MirrorTopic.State.values(), MirrorTopic.State.PENDING),
+                wire.getProblem());
     }
 
     private static PartitionDescription partition(io.millrace.v1.PartitionDescription each) {
@@ -96,71 +99,5 @@ final class Wire {
 
     private static Map<String, String> sorted(Map<String, String> map) {
         return java.util.Collections.unmodifiableMap(new TreeMap<>(map));
-    }
-
-    static ClusterDescription cluster(DescribeClusterResponse cluster) {
-        List<ClusterDescription.Broker> brokers =
-                cluster.getBrokersList().stream().map(Wire::broker).toList();
-        List<ClusterDescription.Shard> shards =
-                cluster.getShardsList().stream().map(Wire::shard).toList();
-        return new ClusterDescription(
-                StatusTranslator.hex(cluster.getClusterId()),
-                brokers,
-                shards,
-                cluster.getMovesList().stream().map(Wire::move).toList(),
-                cluster.getProblemsList(),
-                cluster.getVersion(),
-                cluster.getProtocol(),
-                cluster.getFormats(),
-                instant(cluster.getNowMillis()),
-                cluster.hasTolerance() ? tolerance(cluster.getTolerance()) : null,
-                cluster.getSettingDifferencesList().stream()
-                        .map(SettingDifference::getMessage)
-                        .toList());
-    }
-
-    private static ClusterDescription.Tolerance tolerance(FaultTolerance tolerance) {
-        return new ClusterDescription.Tolerance(
-                tolerance.getBrokers(),
-                tolerance.hasRacks() ? tolerance.getRacks() : null,
-                tolerance.getCriticalRacksList().stream()
-                        .map(one -> new ClusterDescription.CriticalRack(one.getRack(), one.getShardsList()))
-                        .toList());
-    }
-
-    static ClusterDescription.Move move(ShardMove move) {
-        return new ClusterDescription.Move(
-                move.getShard(), move.getFromList(), move.getToList(), move.getState(), move.getWaits());
-    }
-
-    private static ClusterDescription.Broker broker(BrokerDescription each) {
-        return new ClusterDescription.Broker(
-                each.getId(),
-                each.getEndpoint().getHost(),
-                each.getEndpoint().getPort(),
-                each.getRack(),
-                each.getState(),
-                each.getReachable(),
-                each.getVersion(),
-                each.getFormats(),
-                each.getKafkaEndpointsList().stream()
-                        .map(one -> Addresses.format(one.getHost(), one.getPort()))
-                        .toList(),
-                each.getSecurity());
-    }
-
-    private static ClusterDescription.Shard shard(ShardDescription each) {
-        return new ClusterDescription.Shard(
-                each.getId(),
-                each.getKind(),
-                each.getLeader(),
-                each.getTerm(),
-                each.getAppliedIndex(),
-                each.getReplicasList().stream().map(Wire::replica).toList());
-    }
-
-    private static ClusterDescription.Replica replica(ReplicaDescription each) {
-        return new ClusterDescription.Replica(
-                each.getBroker(), each.getAppliedIndex(), each.getLag(), each.getProblem());
     }
 }

@@ -1,4 +1,7 @@
-/** The client API for applications: producer, consumer and administration. It exposes no gRPC or protobuf types. */
+/**
+ * The client API for applications: producers, consumers, workers, and the topics, groups, queues and schemas that they use.
+ * It exposes no gRPC or protobuf types. The API for operators is in {@link io.millrace.client.admin}.
+ */
 @NullMarked
 package io.millrace.client;
 

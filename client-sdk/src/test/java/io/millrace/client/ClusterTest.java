@@ -298,7 +298,10 @@ class ClusterTest {
             try (MillraceClient each = Millrace.connect(bootstrap());
                     Consumer consumer = each.newConsumer()) {
                 lead(0, 1);
-                consumer.claim("g", List.of(first), StartAt.start());
+                consumer.replay(Replay.of(first.topic())
+                        .partitions(first.partition())
+                        .group("g")
+                        .follow());
                 broker(1).cutOff();
                 lead(0, 2);
                 consumer.commit(Map.of(first, 0L));
@@ -509,7 +512,8 @@ class ClusterTest {
         List<TopicPartition> all =
                 List.of(new TopicPartition("t", 0), new TopicPartition("t", 1), new TopicPartition("t", 2));
         try (Consumer consumer = client.newConsumer()) {
-            assertThat(consumer.claim("g", all, StartAt.start())).hasSize(3);
+            consumer.replay(Replay.of("t").group("g").follow());
+            assertThat(consumer.assignment()).hasSize(3);
             lead(0, 2);
             lead(1, 3);
             lead(2, 1);
@@ -524,7 +528,8 @@ class ClusterTest {
             brokers.forEach(each -> each.hints(false));
             lead(0, 1);
             lead(1, 2);
-            assertThat(consumer.claim("g", all, StartAt.start())).hasSize(3);
+            consumer.replay(Replay.of("t").group("g").follow());
+            assertThat(consumer.assignment()).hasSize(3);
         }
     }
 

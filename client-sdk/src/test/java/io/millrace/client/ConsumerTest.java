@@ -473,8 +473,8 @@ class ConsumerTest {
         fill(0, 0, 100, 10);
         try (Consumer first =
                 client.newConsumer(ConsumerConfig.builder().maxPollRecords(30).build())) {
-            Map<TopicPartition, ClaimedPosition> claimed = first.claim("g", List.of(P0, P1), StartAt.start());
-            assertThat(claimed.get(P0)).isEqualTo(new ClaimedPosition(0, 1, 0, 100, 0, 0));
+            first.replay(Replay.of("t").partitions(0, 1).group("g").follow());
+            assertThat(first.position(P0)).isZero();
             first.poll(LONG);
             first.commit();
         }
@@ -492,10 +492,10 @@ class ConsumerTest {
                             assertThat(each.lag()).isEmpty();
                         });
         try (Consumer second = client.newConsumer()) {
-            second.claim("g", List.of(P0), StartAt.start());
+            second.replay(Replay.of("t").partitions(0).group("g").follow());
             assertThat(values(read(second, 70))).startsWith("v30");
             second.commit(Map.of(P0, 50L));
-            assertThat(client.positions().of("g", "t").get(0).position()).isEqualTo(50);
+            assertThat(client.admin().positions("g", "t").get(0).position()).isEqualTo(50);
         }
     }
 
@@ -504,9 +504,9 @@ class ConsumerTest {
         fill(0, 0, 10, 10);
         try (Consumer zombie = client.newConsumer();
                 Consumer owner = client.newConsumer()) {
-            zombie.claim("g", List.of(P0), StartAt.start());
+            zombie.replay(Replay.of("t").partitions(0).group("g").follow());
             read(zombie, 10);
-            owner.claim("g", List.of(P0), StartAt.start());
+            owner.replay(Replay.of("t").partitions(0).group("g").follow());
             assertThatThrownBy(zombie::commit)
                     .isInstanceOfSatisfying(
                             FencedException.class,
@@ -521,11 +521,13 @@ class ConsumerTest {
     void tellsWhatRetentionTookFromAGroup() {
         fill(0, 0, 100, 10);
         try (Consumer consumer = client.newConsumer()) {
-            consumer.claim("g", List.of(P0), StartAt.start());
+            assertThat(client.groups().claim("g", List.of(P0), StartAt.start()))
+                    .containsEntry(P0, new ClaimedPosition(0, 1, 0, 100, 0, 0));
             broker.with("t", 0, each -> each.trimTo(30));
-            assertThat(consumer.claim("g", List.of(P0), StartAt.start()).values())
+            assertThat(client.groups().claim("g", List.of(P0), StartAt.start()).values())
                     .singleElement()
                     .satisfies(claimed -> assertThat(claimed.lostRecords()).isEqualTo(30));
+            consumer.replay(Replay.of("t").partitions(0).group("g").follow());
             assertThatThrownBy(() -> consumer.poll(LONG)).isInstanceOf(OffsetOutOfRangeException.class);
             consumer.seekToStart(List.of(P0));
             assertThat(values(read(consumer, 70))).startsWith("v30");

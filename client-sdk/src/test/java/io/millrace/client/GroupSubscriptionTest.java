@@ -73,7 +73,7 @@ class GroupSubscriptionTest {
     }
 
     private long lag() {
-        return client.positions().of("g", "t").stream()
+        return client.admin().positions("g", "t").stream()
                 .mapToLong(each -> each.lag().orElse(PARTITIONS * 1000))
                 .sum();
     }
@@ -188,7 +188,7 @@ class GroupSubscriptionTest {
         a.close();
         assertThat(handled).doesNotHaveDuplicates();
         assertThat(lag()).isZero();
-        assertThat(client.positions().of("g", "t")).allMatch(each -> each.ownerEpoch() == 1);
+        assertThat(client.admin().positions("g", "t")).allMatch(each -> each.ownerEpoch() == 1);
     }
 
     @Test
@@ -210,7 +210,7 @@ class GroupSubscriptionTest {
         state.coordinator.expire(0, FencedReason.SESSION_TIMED_OUT);
         await().until(() -> state.coordinator.members() == 1);
         // The reader can commit as the old member until it has dropped its partitions, which precedes new claims.
-        await().until(() -> client.positions().of("g", "t").stream().anyMatch(each -> each.ownerEpoch() > 1));
+        await().until(() -> client.admin().positions("g", "t").stream().anyMatch(each -> each.ownerEpoch() > 1));
         mayEnd.countDown();
         // What the old member had in hand counts for nobody, and is handled once more.
         await().until(() -> handled.size() == PARTITIONS + 1);

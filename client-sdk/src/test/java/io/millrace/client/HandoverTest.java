@@ -103,7 +103,7 @@ class HandoverTest {
         cluster.create(2);
         cluster.append(0, 100, 1);
         cluster.append(1, 100, 1);
-        client.positions().claim("g", List.of(FakeCluster.partition(0)), StartAt.start());
+        client.groups().claim("g", List.of(FakeCluster.partition(0)), StartAt.start());
         cluster.trim(0, 50);
         Consumer consumer = join();
 

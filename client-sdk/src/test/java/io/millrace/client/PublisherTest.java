@@ -92,7 +92,7 @@ class PublisherTest {
         subscription.cancel();
         await().until(() -> {
             collector.deliveries.forEach(Delivery::finish);
-            return client.positions().of("g", "t").get(0).position() >= 5;
+            return client.admin().positions("g", "t").get(0).position() >= 5;
         });
         assertThat(collector.end).isNotDone();
     }

@@ -2,6 +2,9 @@ package io.millrace.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.client.admin.MirrorTopic;
+import io.millrace.client.admin.Verification;
+import io.millrace.client.transport.SameName;
 import io.millrace.v1.GroupState;
 import io.millrace.v1.PositionOrigin;
 import io.millrace.v1.RetryBackoff;
@@ -25,6 +28,10 @@ final class SameNameTest {
                         io.millrace.v1.Agreement.values(),
                         Verification.Agreement.values(),
                         Verification.Agreement.INCOMPLETE),
+                Arguments.of(
+                        io.millrace.v1.MirrorTopic.State.values(),
+                        MirrorTopic.State.values(),
+                        MirrorTopic.State.PENDING),
                 Arguments.of(RetryBackoff.values(), QueueSettings.Backoff.values(), QueueSettings.Backoff.EXPONENTIAL));
     }
 
@@ -38,7 +45,7 @@ final class SameNameTest {
                 assertThat(SameName.of(each, all, other)).isSameAs(other);
             } else {
                 assertThat(names).contains(each.name());
-                assertThat(SameName.of(each, all, other)).hasToString(each.name());
+                assertThat(SameName.of(each, all, other).name()).isEqualTo(each.name());
             }
         }
     }

@@ -84,7 +84,9 @@ class SubscriptionTest {
     }
 
     private long lag() {
-        return client.positions().of("g", "t").stream().mapToLong(this::lagOf).sum();
+        return client.admin().positions("g", "t").stream()
+                .mapToLong(this::lagOf)
+                .sum();
     }
 
     /** A subscription may be closed before it has claimed every partition. All records of such a one are unread. */
@@ -158,7 +160,7 @@ class SubscriptionTest {
             }
             many.subscribe("t").group("g").commitInterval(Duration.ofMillis(10)).handle(record -> {});
 
-            await().until(() -> many.positions().of("g", "t").stream()
+            await().until(() -> many.admin().positions("g", "t").stream()
                     .anyMatch(each -> each.lag().orElse(1) == 0));
         }
     }
@@ -372,7 +374,7 @@ class SubscriptionTest {
     @Test
     void refusesToSkipWhatRetentionHasTaken() throws InterruptedException {
         produce(1, 100);
-        client.positions()
+        client.groups()
                 .claim(
                         "g",
                         List.of(new TopicPartition("t", 0), new TopicPartition("t", 1), new TopicPartition("t", 2)),

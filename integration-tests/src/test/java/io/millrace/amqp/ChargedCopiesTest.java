@@ -8,7 +8,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.client.QueueInspector;
 import io.millrace.client.QueueLimits;
 import io.millrace.client.QueueSettings;
-import io.millrace.client.Quotas;
+import io.millrace.client.admin.Quotas;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Duration;

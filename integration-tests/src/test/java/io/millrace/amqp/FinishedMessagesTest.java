@@ -7,7 +7,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
-import io.millrace.client.Quotas;
+import io.millrace.client.admin.Quotas;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Duration;

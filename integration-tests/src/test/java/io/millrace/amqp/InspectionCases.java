@@ -416,7 +416,7 @@ abstract class InspectionCases {
                 .search(SearchRequest.newBuilder().setTopic(work).build())
                 .forEachRemaining(response -> found.addAll(response.getRecordsList()));
         assertThat(found).hasSize(7);
-        client.positions()
+        client.groups()
                 .claim(
                         work,
                         IntStream.range(0, 6)

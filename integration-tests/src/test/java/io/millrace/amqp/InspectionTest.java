@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.client.MillraceException;
-import io.millrace.client.Quotas;
+import io.millrace.client.admin.Quotas;
 import io.millrace.error.ErrorCode;
 import io.millrace.management.MessageRequest;
 import io.millrace.testing.FullStage;

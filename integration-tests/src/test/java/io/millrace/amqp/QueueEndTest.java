@@ -18,7 +18,7 @@ import io.millrace.client.MillraceClient;
 import io.millrace.client.QueueLimits;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.Queues;
-import io.millrace.client.Restore;
+import io.millrace.client.admin.Restore;
 import io.millrace.it.backup.BackupSteps;
 import io.millrace.management.PolicyDefinition;
 import io.millrace.management.UnroutableCount;

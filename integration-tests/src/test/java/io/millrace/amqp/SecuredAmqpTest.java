@@ -13,7 +13,7 @@ import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.ShutdownSignalException;
 import com.rabbitmq.client.impl.CredentialsProvider;
 import com.rabbitmq.client.impl.CredentialsRefreshService;
-import io.millrace.client.Access;
+import io.millrace.client.admin.Access;
 import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.nio.file.Path;

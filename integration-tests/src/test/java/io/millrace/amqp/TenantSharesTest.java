@@ -16,9 +16,9 @@ import io.millrace.client.ClientConfig;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
-import io.millrace.client.Quotas;
 import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
+import io.millrace.client.admin.Quotas;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.util.List;
@@ -58,7 +58,7 @@ final class TenantSharesTest {
     }
 
     private static void claim(MillraceClient client, int group) {
-        client.positions().claim("group-" + group, List.of(new TopicPartition("orders", 0)), StartAt.start());
+        client.groups().claim("group-" + group, List.of(new TopicPartition("orders", 0)), StartAt.start());
     }
 
     @Test

@@ -192,7 +192,7 @@ final class CertificateLoginTest {
     }
 
     private static void awaitCommitted(MillraceClient client, String name, long offset) {
-        await().untilAsserted(() -> assertThat(client.positions().of(name, name))
+        await().untilAsserted(() -> assertThat(client.admin().positions(name, name))
                 .extracting(GroupPosition::position)
                 .containsExactly(offset));
     }

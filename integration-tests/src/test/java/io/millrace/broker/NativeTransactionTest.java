@@ -16,6 +16,7 @@ import io.millrace.client.ProducerRecord;
 import io.millrace.client.QueueMessage;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.QueueWorker;
+import io.millrace.client.Replay;
 import io.millrace.client.RetryAfterException;
 import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
@@ -324,7 +325,7 @@ final class NativeTransactionTest {
                     .hasMessage("no luck");
             assertThat(consumer.position(new TopicPartition(in, 0))).isZero();
         }
-        assertThat(client.positions().of(id, in).get(0).position()).isZero();
+        assertThat(client.admin().positions(id, in).get(0).position()).isZero();
         awaitValues(out);
     }
 
@@ -334,7 +335,7 @@ final class NativeTransactionTest {
         TopicPartition partition = new TopicPartition(in, 0);
         Transactions transactions = client.transactions(id);
         try (Consumer consumer = client.newConsumer()) {
-            consumer.claim(id, List.of(partition), StartAt.start());
+            consumer.replay(Replay.of(in).partitions(0).group(id).follow());
             SOON.until(() -> transactions.run(consumer, POLL, this::copy) > 0);
             consumer.seek(partition, 0); // as after an unknown outcome
             publish("b");
@@ -345,7 +346,7 @@ final class NativeTransactionTest {
                     ErrorCode.FENCED,
                     () -> SOON.until(() -> transactions.run(consumer, POLL, (tx, records) -> {
                                 copy(tx, records);
-                                client.positions().claim(id, List.of(partition), StartAt.start());
+                                client.groups().claim(id, List.of(partition), StartAt.start());
                             })
                             > 0));
         }

@@ -15,7 +15,7 @@ import io.millrace.broker.name.Namespace;
 import io.millrace.broker.quota.QuotaAdmin;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
-import io.millrace.client.Quotas;
+import io.millrace.client.admin.Quotas;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.AlterQuotasRequest;
 import io.millrace.v1.ProduceServiceGrpc;

@@ -218,7 +218,7 @@ final class SharedReadTest {
     @Test
     void aPartitionThatHasLostRecordsStopsAloneUntilItIsReset() throws Exception {
         create(2, 8);
-        client.positions().claim(name, List.of(new TopicPartition(name, 0)), StartAt.start());
+        client.groups().claim(name, List.of(new TopicPartition(name, 0)), StartAt.start());
         client.admin().trimTopic(name, Map.of(0, 3L));
         Member member = new Member(2, 0, 0);
         List<String> warnings = new ArrayList<>();

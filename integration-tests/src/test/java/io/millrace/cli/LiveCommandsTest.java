@@ -12,7 +12,6 @@ import io.millrace.client.Header;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.PoisonException;
-import io.millrace.client.Positions;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.QueueSettings;
@@ -130,7 +129,7 @@ class LiveCommandsTest {
 
             assertThat(exitCode.join()).as(fake.err()).isZero();
             assertThat(fake.out().lines()).containsExactly("tea", "milk");
-            assertThat(own.positions().of("g", "t"))
+            assertThat(own.admin().positions("g", "t"))
                     .extracting(each -> each.position())
                     .containsExactly(2L);
             assertThat(restarted.failStop).hasNullValue();
@@ -160,7 +159,7 @@ class LiveCommandsTest {
         assertThat(run(fake.plain(), "group", "reset", group, "--to", "time:-2h"))
                 .isEqualTo(2);
         assertThat(fake.err()).contains("would skip up to 2 unread records", "--yes");
-        assertThat(client.positions().of(group, orders))
+        assertThat(client.admin().positions(group, orders))
                 .extracting(each -> each.position())
                 .containsExactly(1L, 0L);
 
@@ -216,24 +215,23 @@ class LiveCommandsTest {
         assertThat(client.groups().list().groups())
                 .noneMatch(each -> each.name().equals(copy));
         assertThat(imported(file, "--group", copy)).contains("NOW");
-        assertThat(client.positions().of(copy, orders))
+        assertThat(client.admin().positions(copy, orders))
                 .extracting(each -> each.position())
                 .containsExactly(2L, 1L);
 
         // Back to what it was, by the name in the file.
         client.groups().reset(billing, GroupScope.all(), StartAt.start());
         imported(file);
-        assertThat(client.positions().of(billing, orders))
+        assertThat(client.admin().positions(billing, orders))
                 .extracting(each -> each.position())
                 .containsExactly(2L, 1L);
     }
 
     private void commit(String group, int partition, long position) {
         TopicPartition place = new TopicPartition(orders, partition);
-        client.positions()
+        client.groups()
                 .claim(group, List.of(place), StartAt.start())
-                .forEach((claimed, at) -> client.positions()
-                        .commit(group, Map.of(claimed, Positions.Commit.at(position, at.ownerEpoch()))));
+                .forEach((claimed, at) -> client.groups().commit(group, claimed, position, at.ownerEpoch(), ""));
     }
 
     private String imported(String file, String... options) {
@@ -313,7 +311,7 @@ class LiveCommandsTest {
         client.admin()
                 .alterTopicConfig(
                         orders, Map.of("retention.millis", "60000", "retain.unconsumed.bytes", "1000000"), Set.of());
-        client.positions().claim(billing, List.of(new TopicPartition(orders, 0)), StartAt.start());
+        client.groups().claim(billing, List.of(new TopicPartition(orders, 0)), StartAt.start());
         millrace.clock().advance(Duration.ofMinutes(2));
         assertThat(run(fake.plain(), "topic", "describe", orders)).isZero();
         assertThat(fake.out())

@@ -112,7 +112,7 @@ class DeparturesIT {
     /** All of it, as long as the group does not exist. */
     private long lag(MillraceClient client) {
         try {
-            return client.positions().of(GROUP, TOPIC).stream()
+            return client.admin().positions(GROUP, TOPIC).stream()
                     .mapToLong(each -> each.lag().orElse(each.logEnd()))
                     .sum();
         } catch (MillraceException e) {

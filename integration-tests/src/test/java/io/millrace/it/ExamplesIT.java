@@ -316,7 +316,7 @@ final class ExamplesIT {
 
         List<String> awaitAll() {
             await().atMost(PATIENCE)
-                    .until(() -> client.positions().of("workers", "jobs").stream()
+                    .until(() -> client.admin().positions("workers", "jobs").stream()
                                     .mapToLong(GroupPosition::position)
                                     .sum()
                             == sent);

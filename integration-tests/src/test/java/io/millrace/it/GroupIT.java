@@ -99,7 +99,7 @@ class GroupIT {
             await().atMost(Duration.ofSeconds(60)).until(() -> handled.size() == sent.get());
             members.forEach(Subscription::close);
             assertThat(inversions).isEmpty();
-            assertThat(client.positions().of("g", "t"))
+            assertThat(client.admin().positions("g", "t"))
                     .allSatisfy(each -> assertThat(each.lag().orElseThrow()).isZero())
                     .extracting(GroupPosition::position)
                     .hasSize(PARTITIONS);

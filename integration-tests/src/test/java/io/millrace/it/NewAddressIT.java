@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.broker.fixture.Failures;
-import io.millrace.client.ClusterDescription;
 import io.millrace.client.NewTopic;
+import io.millrace.client.admin.ClusterDescription;
 import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.testing.Nightly;
 import io.millrace.testing.Prerequisites;

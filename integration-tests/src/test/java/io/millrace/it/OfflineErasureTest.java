@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.broker.fixture.TestCluster;
-import io.millrace.client.ErasureReceipt;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
+import io.millrace.client.admin.ErasureReceipt;
 import io.millrace.testing.ByteSearch;
 import io.millrace.testing.FullStage;
 import java.net.URI;

@@ -15,7 +15,7 @@ import io.millrace.client.PartitionDescription;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.TopicPartition;
-import io.millrace.client.Verification;
+import io.millrace.client.admin.Verification;
 import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.load.Meanwhile;
 import io.millrace.testing.Nightly;

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.cli.Main;
-import io.millrace.client.Access;
 import io.millrace.client.GroupDescription;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
@@ -14,6 +13,7 @@ import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.Subscription;
+import io.millrace.client.admin.Access;
 import io.millrace.error.ErrorCode;
 import io.millrace.it.cluster.CliTool;
 import io.millrace.it.cluster.SecuredForkedBroker;

@@ -2,7 +2,6 @@ package io.millrace.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.client.ClusterDescription;
 import io.millrace.client.Consumer;
 import io.millrace.client.ConsumerRecord;
 import io.millrace.client.Millrace;
@@ -14,6 +13,7 @@ import io.millrace.client.ProducerRecord;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
+import io.millrace.client.admin.ClusterDescription;
 import io.millrace.it.cluster.CliTool;
 import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.cluster.Network;

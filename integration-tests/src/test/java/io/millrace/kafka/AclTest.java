@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
-import io.millrace.client.Access;
+import io.millrace.client.admin.Access;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Duration;

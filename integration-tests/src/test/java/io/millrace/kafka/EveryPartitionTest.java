@@ -14,7 +14,6 @@ import io.millrace.client.Groups;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
-import io.millrace.client.Positions;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.StartAt;
@@ -79,7 +78,7 @@ final class EveryPartitionTest {
     }
 
     private List<Long> positions() {
-        return client.positions().of(name, name).stream()
+        return client.admin().positions(name, name).stream()
                 .map(GroupPosition::position)
                 .toList();
     }
@@ -159,12 +158,12 @@ final class EveryPartitionTest {
         try (Producer producer = client.newProducer()) {
             var unused = producer.send(ProducerRecord.of(name, new byte[1]).toPartition(0));
         }
-        long epoch = Objects.requireNonNull(client.positions()
+        long epoch = Objects.requireNonNull(client.groups()
                         .claim(name, List.of(first), StartAt.start())
                         .get(first))
                 .ownerEpoch();
         String finished = Progress.of(5, List.of(2L), Map.of()).text(Progress.MAX_CHARS);
-        client.positions().commit(name, Map.of(first, new Positions.Commit(2, epoch, -1, finished)));
+        client.groups().commit(name, first, 2, epoch, finished);
 
         client.groups().rewind(name, GroupScope.all(), Duration.ofHours(1));
         try (Subscription subscription = subscribe(StartAt.start())) {

@@ -20,7 +20,7 @@ import io.millrace.client.ConsumerConfig;
 import io.millrace.client.FencedException;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
-import io.millrace.client.StartAt;
+import io.millrace.client.Replay;
 import io.millrace.client.TopicPartition;
 import io.millrace.error.FaultException;
 import io.millrace.replication.apply.ShardMachine;
@@ -216,7 +216,7 @@ final class FollowerReadsTest {
         try (MillraceClient client = Millrace.connect("127.0.0.1:" + leader.port("grpc"));
                 Consumer consumer = client.newConsumer(ConsumerConfig.fromProperties(Map.of("rack", rack)));
                 Consumer successor = client.newConsumer()) {
-            consumer.claim(name, List.of(partition), StartAt.start());
+            consumer.replay(Replay.of(name).partitions(0).group(name).follow());
             Runnable reread = () -> {
                 consumer.seek(partition, 0);
                 assertThat(consumer.poll(PATIENCE)).hasSize(1);
@@ -232,7 +232,7 @@ final class FollowerReadsTest {
             new Reassigner(leader).move(name, 0, target);
             untilTheFollowerServes(reread);
 
-            successor.claim(name, List.of(partition), StartAt.start());
+            successor.replay(Replay.of(name).partitions(0).group(name).follow());
             assertThatThrownBy(() -> consumer.poll(PATIENCE)).isInstanceOf(FencedException.class);
         }
     }

@@ -80,7 +80,7 @@ class GroupAnswersTest {
             assertThat(kafka.delete("short-lived")).containsExactly(Errors.NONE);
 
             kafka.leave(kafka.join("handed-over", NOTHING));
-            operator.positions().claim("handed-over", List.of(new TopicPartition(TOPIC, 0)), StartAt.start());
+            operator.groups().claim("handed-over", List.of(new TopicPartition(TOPIC, 0)), StartAt.start());
             assertThat(kafka.describe("handed-over").get(0).members()).isEmpty();
         }
     }
@@ -238,7 +238,7 @@ class GroupAnswersTest {
 
     @Test
     void aGroupOfKafkaClientsIsNeverReportedAsPaused() {
-        operator.positions().claim("unpausable", List.of(new TopicPartition(TOPIC, 0)), StartAt.start());
+        operator.groups().claim("unpausable", List.of(new TopicPartition(TOPIC, 0)), StartAt.start());
         GroupScope scope = GroupScope.of(TOPIC, List.of(0));
         assertThat(operator.groups().pause("unpausable", scope)).isOne();
         kafka.join("unpausable", assignment(TOPIC, 0));

@@ -3,7 +3,7 @@ package io.millrace.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.millrace.client.Access;
+import io.millrace.client.admin.Access;
 import io.millrace.testing.FullStage;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -46,7 +46,7 @@ class GroupLimitsTest {
             for (int i = 0; i < 5; i++) {
                 kafka.leave(kafka.join("random-" + i, NOTHING));
             }
-            client.positions().claim("native", List.of(new TopicPartition("t", 0)), StartAt.start());
+            client.groups().claim("native", List.of(new TopicPartition("t", 0)), StartAt.start());
 
             assertThat(kafka.ask(joining("one-too-many", 1)).errorCode()).isEqualTo(Errors.INVALID_REQUEST.code());
             assertThat(kafka.names()).containsExactlyInAnyOrder("with-offset", "with-member", "native");

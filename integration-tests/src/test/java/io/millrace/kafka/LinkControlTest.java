@@ -6,20 +6,20 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
-import io.millrace.client.Backups;
 import io.millrace.client.Consumer;
 import io.millrace.client.GroupPosition;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
-import io.millrace.client.MirrorTopic;
-import io.millrace.client.Mirrors;
-import io.millrace.client.NewLink;
 import io.millrace.client.NewTopic;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
-import io.millrace.client.Restore;
-import io.millrace.client.StartAt;
+import io.millrace.client.Replay;
 import io.millrace.client.TopicPartition;
+import io.millrace.client.admin.Backups;
+import io.millrace.client.admin.MirrorTopic;
+import io.millrace.client.admin.Mirrors;
+import io.millrace.client.admin.NewLink;
+import io.millrace.client.admin.Restore;
 import io.millrace.error.ErrorCode;
 import io.millrace.replication.state.row.OffsetGaps;
 import io.millrace.testing.FullStage;
@@ -252,7 +252,10 @@ class LinkControlTest {
 
     private static void commit(MillraceClient client, long offset) {
         try (Consumer consumer = client.newConsumer()) {
-            consumer.claim("billing", List.of(ORDERS), StartAt.start());
+            consumer.replay(Replay.of("orders")
+                    .partitions(ORDERS.partition())
+                    .group("billing")
+                    .follow());
             consumer.commit(Map.of(ORDERS, offset));
         }
     }

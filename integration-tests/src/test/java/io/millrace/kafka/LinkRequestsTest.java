@@ -3,11 +3,11 @@ package io.millrace.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.millrace.client.Access;
 import io.millrace.client.MillraceClient;
-import io.millrace.client.NewLink;
 import io.millrace.client.NewTopic;
 import io.millrace.client.QueueSettings;
+import io.millrace.client.admin.Access;
+import io.millrace.client.admin.NewLink;
 import io.millrace.internal.v1.LinkQuery;
 import io.millrace.internal.v1.QueueRow;
 import io.millrace.internal.v1.TopicDetails;

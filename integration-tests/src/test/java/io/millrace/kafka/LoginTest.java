@@ -3,7 +3,7 @@ package io.millrace.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.millrace.client.Access;
+import io.millrace.client.admin.Access;
 import io.millrace.testing.FullStage;
 import java.io.DataInputStream;
 import java.io.IOException;

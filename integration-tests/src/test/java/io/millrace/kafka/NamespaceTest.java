@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.millrace.client.Access;
+import io.millrace.client.admin.Access;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -193,7 +193,8 @@ class TransactionClientTest {
                             "counted", Map.of(new TopicPartition("counted", 0), new OffsetAndMetadata(9)))
                     .all()
                     .get();
-            assertThat(client.positions().of("counted", "counted").get(0).lag()).hasValue(0);
+            assertThat(client.admin().positions("counted", "counted").get(0).lag())
+                    .hasValue(0);
 
             client.queues()
                     .create(

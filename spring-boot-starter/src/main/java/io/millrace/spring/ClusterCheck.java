@@ -1,10 +1,10 @@
 package io.millrace.spring;
 
 import io.millrace.client.ClientConfig;
-import io.millrace.client.ClusterDescription;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
+import io.millrace.client.admin.ClusterDescription;
 import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;

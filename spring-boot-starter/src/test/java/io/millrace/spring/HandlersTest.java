@@ -221,8 +221,8 @@ class HandlersTest {
 
     private long committed() {
         return millrace.client()
-                .positions()
-                .of(millrace.name("in"), millrace.name("in"))
+                .admin()
+                .positions(millrace.name("in"), millrace.name("in"))
                 .get(0)
                 .position();
     }

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.millrace.client.Consumer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.QueueSettings;
-import io.millrace.client.StartAt;
+import io.millrace.client.Replay;
 import io.millrace.client.TopicPartition;
 import io.millrace.client.Transaction;
 import io.millrace.testing.FullStage;
@@ -106,7 +106,10 @@ class TransactionalHandlerTest {
         TopicPartition partition = new TopicPartition(millrace.name("middle"), 0);
         send(millrace, millrace.name("sender"), "middle");
         try (Consumer consumer = millrace.client().newConsumer()) {
-            consumer.claim(millrace.name("group"), List.of(partition), StartAt.start());
+            consumer.replay(Replay.of(partition.topic())
+                    .partitions(partition.partition())
+                    .group(millrace.name("group"))
+                    .follow());
             consumer.commit();
         }
         millrace.client().admin().trimTopic(partition.topic(), Map.of(0, 1L));

@@ -16,7 +16,6 @@ import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
 import io.millrace.client.NewTopic;
-import io.millrace.client.Positions;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.StartAt;
@@ -95,7 +94,7 @@ class ErrorTableTest {
         member = client.subscribe(flights).group(busy).handle(record -> {});
         idle = sandbox.name("idle");
         idleEpoch = claim(idle, flights, 0);
-        client.positions().commit(idle, Map.of(at(0), Positions.Commit.at(2, idleEpoch)));
+        client.groups().commit(idle, at(0), 2, idleEpoch, "");
         // The group does not exist until its first member has joined in the background.
         await().ignoreException(InvalidRequestException.class)
                 .until(() -> client.groups().describe(busy).group().members() == 1);
@@ -120,7 +119,7 @@ class ErrorTableTest {
 
     private static long claim(String group, String topic, int partition) {
         TopicPartition claimed = new TopicPartition(topic, partition);
-        return client.positions()
+        return client.groups()
                 .claim(group, List.of(claimed), StartAt.start())
                 .values()
                 .iterator()
@@ -413,7 +412,7 @@ class ErrorTableTest {
                             String forgetful = idle + "-forgetful";
                             claim(forgetful, flights, 0);
                             client.groups().deleteOffsets(forgetful, flights);
-                            impatient.positions().commit(forgetful, Map.of(at(1), Positions.Commit.at(1, 1)));
+                            impatient.groups().commit(forgetful, at(1), 1, 1, "");
                         }),
                 new Row(
                         "commit behind the end",
@@ -435,11 +434,11 @@ class ErrorTableTest {
                         "look at positions",
                         ErrorCode.UNKNOWN_TOPIC,
                         "topic/nowhere",
-                        () -> client.positions().of(idle, "nowhere")));
+                        () -> client.admin().positions(idle, "nowhere")));
     }
 
     private static void commit(String group, int partition, long position, long epoch, String metadata) {
-        client.positions().commit(group, Map.of(at(partition), new Positions.Commit(position, epoch, -1, metadata)));
+        client.groups().commit(group, at(partition), position, epoch, metadata);
     }
 
     static Stream<Row> groups() {

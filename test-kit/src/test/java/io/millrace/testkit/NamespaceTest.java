@@ -4,17 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.client.ClientConfig;
-import io.millrace.client.Consumer;
 import io.millrace.client.GroupSummary;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
-import io.millrace.client.Namespaces;
 import io.millrace.client.NewTopic;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.QueueSummary;
 import io.millrace.client.StartAt;
 import io.millrace.client.TopicDescription;
 import io.millrace.client.TopicPartition;
+import io.millrace.client.admin.Namespaces;
 import io.millrace.error.ErrorCode;
 import io.millrace.testing.FullStage;
 import java.util.List;
@@ -82,9 +81,7 @@ class NamespaceTest {
     }
 
     private static void claim(MillraceClient client, String group, String topic) {
-        try (Consumer consumer = client.newConsumer()) {
-            consumer.claim(group, List.of(new TopicPartition(topic, 0)), StartAt.start());
-        }
+        client.groups().claim(group, List.of(new TopicPartition(topic, 0)), StartAt.start());
     }
 
     @Test

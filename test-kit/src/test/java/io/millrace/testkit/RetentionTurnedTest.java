@@ -13,7 +13,6 @@ import io.millrace.client.InvalidRequestException;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.OffsetOutOfRangeException;
 import io.millrace.client.PartitionDescription;
-import io.millrace.client.Positions;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.StartAt;
@@ -122,13 +121,12 @@ class RetentionTurnedTest {
         TopicPartition only = new TopicPartition(orders, 0);
         client.admin().alterTopicConfig(orders, Map.of("retention.millis", "600000"), Set.of());
         send(client, orders, "a", "b", "c");
-        ClaimedPosition first = Objects.requireNonNull(client.positions()
-                .claim(billing, List.of(only), StartAt.start())
-                .get(only));
-        client.positions().commit(billing, Map.of(only, Positions.Commit.at(1, first.ownerEpoch())));
+        ClaimedPosition first = Objects.requireNonNull(
+                client.groups().claim(billing, List.of(only), StartAt.start()).get(only));
+        client.groups().commit(billing, only, 1, first.ownerEpoch(), "");
         millrace.clock().advance(Duration.ofMinutes(11));
 
-        assertThat(client.positions().claim(billing, List.of(only), StartAt.start()))
+        assertThat(client.groups().claim(billing, List.of(only), StartAt.start()))
                 .hasEntrySatisfying(only, claimed -> {
                     assertThat(claimed.lostFrom()).isEqualTo(1);
                     assertThat(claimed.lostTo()).isEqualTo(3);
@@ -150,7 +148,7 @@ class RetentionTurnedTest {
                 .alterTopicConfig(
                         orders, Map.of("retention.millis", "600000", "retain.unconsumed.millis", "3600000"), Set.of());
         send(client, orders, "a");
-        client.positions().claim(billing, List.of(new TopicPartition(orders, 0)), StartAt.start());
+        client.groups().claim(billing, List.of(new TopicPartition(orders, 0)), StartAt.start());
         millrace.clock().advance(Duration.ofMinutes(30));
         assertThat(values(client, orders)).containsExactly("a");
         PartitionDescription kept = partition(client, orders);

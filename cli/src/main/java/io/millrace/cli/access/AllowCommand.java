@@ -1,7 +1,7 @@
 package io.millrace.cli.access;
 
-import io.millrace.client.Access.Rule;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.admin.Access.Rule;
 import java.util.List;
 import picocli.CommandLine.Command;
 

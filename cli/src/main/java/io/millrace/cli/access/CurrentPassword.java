@@ -1,7 +1,7 @@
 package io.millrace.cli.access;
 
 import io.millrace.cli.command.Terminal;
-import io.millrace.client.Access;
+import io.millrace.client.admin.Access;
 import java.io.Console;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@ package io.millrace.cli.access;
 
 import io.millrace.cli.command.ClientCommand;
 import io.millrace.cli.command.ExitCode;
-import io.millrace.client.Access.Rule;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.admin.Access.Rule;
 import java.util.List;
 import picocli.CommandLine.Mixin;
 

@@ -1,9 +1,9 @@
 package io.millrace.cli.access;
 
-import io.millrace.client.Access;
-import io.millrace.client.Access.Kind;
-import io.millrace.client.Access.Operation;
-import io.millrace.client.Access.Rule;
+import io.millrace.client.admin.Access;
+import io.millrace.client.admin.Access.Kind;
+import io.millrace.client.admin.Access.Operation;
+import io.millrace.client.admin.Access.Rule;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

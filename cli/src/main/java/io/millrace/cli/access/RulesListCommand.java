@@ -2,8 +2,8 @@ package io.millrace.cli.access;
 
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.ListingCommand;
-import io.millrace.client.Access;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.admin.Access;
 import io.millrace.text.RuleNames;
 import java.util.List;
 import picocli.CommandLine.Command;

@@ -2,8 +2,8 @@ package io.millrace.cli.access;
 
 import io.millrace.cli.command.ClientCommand;
 import io.millrace.cli.command.ExitCode;
-import io.millrace.client.Access;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.admin.Access;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,8 +2,8 @@ package io.millrace.cli.backup;
 
 import io.millrace.cli.command.ClientCommand;
 import io.millrace.cli.command.ExitCode;
-import io.millrace.client.Backups;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.admin.Backups;
 import picocli.CommandLine.Command;
 
 @Command(

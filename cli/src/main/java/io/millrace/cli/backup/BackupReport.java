@@ -1,8 +1,8 @@
 package io.millrace.cli.backup;
 
 import io.millrace.cli.output.Figures;
-import io.millrace.client.Backups;
-import io.millrace.client.Restore;
+import io.millrace.client.admin.Backups;
+import io.millrace.client.admin.Restore;
 import io.millrace.text.Durations;
 import java.time.Duration;
 import java.time.Instant;

@@ -5,7 +5,7 @@ import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.output.Figures;
 import io.millrace.cli.output.Progress;
 import io.millrace.client.MillraceClient;
-import io.millrace.client.Restore;
+import io.millrace.client.admin.Restore;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;

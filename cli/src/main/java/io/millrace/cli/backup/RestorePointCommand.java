@@ -4,7 +4,7 @@ import io.millrace.cli.command.ListingCommand;
 import io.millrace.cli.command.ZoneOption;
 import io.millrace.cli.output.Figures;
 import io.millrace.cli.output.Table;
-import io.millrace.client.Restore;
+import io.millrace.client.admin.Restore;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;

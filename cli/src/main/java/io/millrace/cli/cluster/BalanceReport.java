@@ -2,9 +2,9 @@ package io.millrace.cli.cluster;
 
 import io.millrace.cli.output.Figures;
 import io.millrace.cli.output.Table;
-import io.millrace.client.BalanceDescription;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
+import io.millrace.client.admin.BalanceDescription;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;

@@ -1,10 +1,10 @@
 package io.millrace.cli.cluster;
 
 import io.millrace.cli.command.ExitCode;
-import io.millrace.client.BalanceDescription;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
 import io.millrace.client.RetriableException;
+import io.millrace.client.admin.BalanceDescription;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;

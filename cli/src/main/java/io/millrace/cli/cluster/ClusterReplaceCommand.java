@@ -1,8 +1,8 @@
 package io.millrace.cli.cluster;
 
 import io.millrace.cli.command.ExitCode;
-import io.millrace.client.ClusterDescription;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.admin.ClusterDescription;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;

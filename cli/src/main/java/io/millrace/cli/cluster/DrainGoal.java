@@ -3,7 +3,7 @@ package io.millrace.cli.cluster;
 import io.millrace.cli.command.CliException;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.output.Figures;
-import io.millrace.client.ClusterDescription;
+import io.millrace.client.admin.ClusterDescription;
 import java.util.Optional;
 
 /** Checks successive descriptions of a cluster for the end of a drain. Used by one thread. */

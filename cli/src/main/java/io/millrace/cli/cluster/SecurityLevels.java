@@ -1,6 +1,6 @@
 package io.millrace.cli.cluster;
 
-import io.millrace.client.ClusterDescription;
+import io.millrace.client.admin.ClusterDescription;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;

@@ -1,7 +1,7 @@
 package io.millrace.cli.cluster;
 
-import io.millrace.client.Verification.Damage;
-import io.millrace.client.Verification.Shard;
+import io.millrace.client.admin.Verification.Damage;
+import io.millrace.client.admin.Verification.Shard;
 import java.util.List;
 
 /** The output of {@code verify} for scripts. */

@@ -43,7 +43,7 @@ record Exhibits(MillraceClient client, List<Flight> flights) {
         client.queues().create(QUEUE, TOPIC, true, QueueSettings.DEFAULT);
         publish(late.subList(0, PROCESSED), UnaryOperator.identity());
         process();
-        client.positions()
+        client.groups()
                 .claim(
                         GROUP,
                         IntStream.range(0, PARTITIONS)

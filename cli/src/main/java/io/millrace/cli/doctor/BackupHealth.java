@@ -2,11 +2,11 @@ package io.millrace.cli.doctor;
 
 import io.millrace.cli.backup.BackupReport;
 import io.millrace.cli.output.Figures;
-import io.millrace.client.Backups;
 import io.millrace.client.IndeterminateException;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
 import io.millrace.client.RetriableException;
+import io.millrace.client.admin.Backups;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

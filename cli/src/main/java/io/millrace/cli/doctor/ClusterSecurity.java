@@ -1,7 +1,7 @@
 package io.millrace.cli.doctor;
 
 import io.millrace.cli.cluster.SecurityLevels;
-import io.millrace.client.ClusterDescription;
+import io.millrace.client.admin.ClusterDescription;
 import java.net.InetSocketAddress;
 import java.util.Optional;
 

@@ -1,6 +1,6 @@
 package io.millrace.cli.doctor;
 
-import io.millrace.client.ClusterDescription;
+import io.millrace.client.admin.ClusterDescription;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

@@ -2,12 +2,12 @@ package io.millrace.cli.doctor;
 
 import io.millrace.cli.output.Figures;
 import io.millrace.cli.output.Legible;
-import io.millrace.client.Link;
-import io.millrace.client.LinkDescription;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
-import io.millrace.client.MirrorTopic;
-import io.millrace.client.Mirrors;
+import io.millrace.client.admin.Link;
+import io.millrace.client.admin.LinkDescription;
+import io.millrace.client.admin.MirrorTopic;
+import io.millrace.client.admin.Mirrors;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.millrace.cli.doctor;
 import io.millrace.cli.output.Figures;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
-import io.millrace.client.Quotas;
+import io.millrace.client.admin.Quotas;
 import java.util.List;
 
 /** Checks whether namespaces are close to their quota of stored bytes. */

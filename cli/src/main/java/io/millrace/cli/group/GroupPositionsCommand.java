@@ -32,7 +32,7 @@ final class GroupPositionsCommand extends ListingCommand {
 
     @Override
     protected ExitCode run(MillraceClient client) {
-        List<GroupPosition> positions = client.positions().of(group, topic);
+        List<GroupPosition> positions = client.admin().positions(group, topic);
         if (isForScripts()) {
             printValue(positions);
             return ExitCode.OK;

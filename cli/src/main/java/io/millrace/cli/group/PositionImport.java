@@ -67,7 +67,7 @@ record PositionImport(MillraceClient client, String group) {
     /** Returns the group's positions; empty if there is no such group. */
     private Map<TopicPartition, Long> known(String topic) {
         try {
-            return client.positions().of(group, topic).stream()
+            return client.admin().positions(group, topic).stream()
                     .collect(Collectors.toMap(GroupPosition::topicPartition, GroupPosition::position));
         } catch (MillraceException e) {
             if (e.code() == ErrorCode.UNKNOWN_GROUP) {
@@ -107,7 +107,7 @@ record PositionImport(MillraceClient client, String group) {
     }
 
     private void claim(ResetPosition planned) {
-        client.positions().claim(group, List.of(planned.topicPartition()), StartAt.offset(planned.after()));
+        client.groups().claim(group, List.of(planned.topicPartition()), StartAt.offset(planned.after()));
     }
 
     private ResetPosition reset(ResetPosition planned) {

@@ -1,8 +1,8 @@
 package io.millrace.cli.mirror;
 
 import io.millrace.cli.command.ListingCommand;
-import io.millrace.client.MirrorComparison;
-import io.millrace.client.MirrorTopic;
+import io.millrace.client.admin.MirrorComparison;
+import io.millrace.client.admin.MirrorTopic;
 import java.util.List;
 
 /** A command that shows topics and groups at both sides of a link. */

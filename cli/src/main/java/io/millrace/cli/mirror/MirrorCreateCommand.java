@@ -2,10 +2,10 @@ package io.millrace.cli.mirror;
 
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.output.Legible;
-import io.millrace.client.LinkDescription;
 import io.millrace.client.MillraceClient;
-import io.millrace.client.Mirrors;
-import io.millrace.client.NewLink;
+import io.millrace.client.admin.LinkDescription;
+import io.millrace.client.admin.Mirrors;
+import io.millrace.client.admin.NewLink;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;

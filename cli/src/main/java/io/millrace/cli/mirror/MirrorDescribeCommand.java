@@ -1,10 +1,10 @@
 package io.millrace.cli.mirror;
 
 import io.millrace.cli.command.ExitCode;
-import io.millrace.client.LinkDescription;
 import io.millrace.client.MillraceClient;
-import io.millrace.client.MirrorTopic;
-import io.millrace.client.Mirrors;
+import io.millrace.client.admin.LinkDescription;
+import io.millrace.client.admin.MirrorTopic;
+import io.millrace.client.admin.Mirrors;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;

@@ -2,7 +2,7 @@ package io.millrace.cli.mirror;
 
 import io.millrace.cli.command.ExitCode;
 import io.millrace.client.MillraceClient;
-import io.millrace.client.Mirrors;
+import io.millrace.client.admin.Mirrors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 

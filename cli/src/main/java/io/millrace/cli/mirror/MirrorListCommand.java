@@ -2,8 +2,8 @@ package io.millrace.cli.mirror;
 
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.ListingCommand;
-import io.millrace.client.Link;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.admin.Link;
 import java.util.List;
 import picocli.CommandLine.Command;
 

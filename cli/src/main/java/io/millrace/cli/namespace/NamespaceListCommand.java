@@ -4,7 +4,7 @@ import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.ListingCommand;
 import io.millrace.cli.output.Table;
 import io.millrace.client.MillraceClient;
-import io.millrace.client.Namespaces;
+import io.millrace.client.admin.Namespaces;
 import java.util.List;
 import picocli.CommandLine.Command;
 

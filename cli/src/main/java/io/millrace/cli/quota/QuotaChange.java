@@ -1,7 +1,7 @@
 package io.millrace.cli.quota;
 
 import io.millrace.cli.command.ClientCommand;
-import io.millrace.client.Quotas;
+import io.millrace.client.admin.Quotas;
 import picocli.CommandLine.Parameters;
 
 /** A command that changes the quotas of one namespace or user. */

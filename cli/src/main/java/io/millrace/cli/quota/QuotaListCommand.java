@@ -5,7 +5,7 @@ import io.millrace.cli.command.ListingCommand;
 import io.millrace.cli.output.Figures;
 import io.millrace.cli.output.Table;
 import io.millrace.client.MillraceClient;
-import io.millrace.client.Quotas;
+import io.millrace.client.admin.Quotas;
 import java.util.List;
 import picocli.CommandLine.Command;
 

@@ -3,7 +3,7 @@ package io.millrace.cli.quota;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.Quantities;
 import io.millrace.client.MillraceClient;
-import io.millrace.client.Quotas;
+import io.millrace.client.admin.Quotas;
 import java.util.EnumMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

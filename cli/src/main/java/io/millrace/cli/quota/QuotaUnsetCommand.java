@@ -2,7 +2,7 @@ package io.millrace.cli.quota;
 
 import io.millrace.cli.command.ExitCode;
 import io.millrace.client.MillraceClient;
-import io.millrace.client.Quotas;
+import io.millrace.client.admin.Quotas;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.client.ClientConfig;
-import io.millrace.client.ClusterDescription;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.RetriableException;
+import io.millrace.client.admin.ClusterDescription;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

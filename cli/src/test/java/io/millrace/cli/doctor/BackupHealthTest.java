@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.millrace.cli.doctor.Finding.Verdict;
-import io.millrace.client.Backups;
-import io.millrace.client.Backups.RestorePoint;
-import io.millrace.client.Backups.State;
-import io.millrace.client.Backups.StoreTest;
+import io.millrace.client.admin.Backups;
+import io.millrace.client.admin.Backups.RestorePoint;
+import io.millrace.client.admin.Backups.State;
+import io.millrace.client.admin.Backups.StoreTest;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.millrace.cli.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.cli.doctor.Finding.Verdict;
-import io.millrace.client.ClusterDescription;
+import io.millrace.client.admin.ClusterDescription;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

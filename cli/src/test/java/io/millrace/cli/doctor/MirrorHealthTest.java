@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.millrace.cli.doctor.Finding.Verdict;
-import io.millrace.client.Link;
-import io.millrace.client.LinkDescription;
-import io.millrace.client.MirrorTopic;
-import io.millrace.client.MirrorTopic.State;
+import io.millrace.client.admin.Link;
+import io.millrace.client.admin.LinkDescription;
+import io.millrace.client.admin.MirrorTopic;
+import io.millrace.client.admin.MirrorTopic.State;
 import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;

@@ -2,7 +2,7 @@ package io.millrace.cli.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.client.Quotas;
+import io.millrace.client.admin.Quotas;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.stream.Stream;

@@ -2,9 +2,9 @@ package io.millrace.cli.mirror;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.client.MirrorTopic;
-import io.millrace.client.MirrorTopic.Partition;
-import io.millrace.client.Mirrors;
+import io.millrace.client.admin.MirrorTopic;
+import io.millrace.client.admin.MirrorTopic.Partition;
+import io.millrace.client.admin.Mirrors;
 import java.time.Instant;
 import java.util.List;
 import java.util.OptionalLong;

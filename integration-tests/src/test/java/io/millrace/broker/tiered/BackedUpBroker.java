@@ -2,11 +2,11 @@ package io.millrace.broker.tiered;
 
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TextRecords;
-import io.millrace.client.Backups;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
-import io.millrace.client.Restore;
+import io.millrace.client.admin.Backups;
+import io.millrace.client.admin.Restore;
 import io.millrace.time.Time;
 import io.millrace.v1.AlterTopicConfigRequest;
 import java.nio.file.Path;

@@ -12,7 +12,6 @@ import io.millrace.broker.metadata.exchange.BindingEntry;
 import io.millrace.broker.metadata.exchange.ExchangeEntry;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.name.Namespace;
-import io.millrace.client.Access;
 import io.millrace.client.Consumer;
 import io.millrace.client.GroupPosition;
 import io.millrace.client.GroupScope;
@@ -25,10 +24,11 @@ import io.millrace.client.Producer;
 import io.millrace.client.QueueDescription;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.QueueWorker;
-import io.millrace.client.Quotas;
-import io.millrace.client.StartAt;
+import io.millrace.client.Replay;
 import io.millrace.client.TopicDescription;
 import io.millrace.client.TopicPartition;
+import io.millrace.client.admin.Access;
+import io.millrace.client.admin.Quotas;
 import io.millrace.replication.state.row.OffsetGaps;
 import java.time.Duration;
 import java.util.List;
@@ -184,7 +184,10 @@ final class ExampleCluster {
 
     static void commit(MillraceClient client, String group, TopicPartition partition, long offset) {
         try (Consumer consumer = client.newConsumer()) {
-            consumer.claim(group, List.of(partition), StartAt.start());
+            consumer.replay(Replay.of(partition.topic())
+                    .partitions(partition.partition())
+                    .group(group)
+                    .follow());
             consumer.commit(Map.of(partition, offset));
         }
     }

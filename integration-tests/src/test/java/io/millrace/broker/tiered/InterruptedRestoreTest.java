@@ -13,15 +13,14 @@ import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.broker.metadata.image.Topic;
-import io.millrace.client.Backups;
 import io.millrace.client.GroupPosition;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
-import io.millrace.client.Positions;
-import io.millrace.client.Restore;
 import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
+import io.millrace.client.admin.Backups;
+import io.millrace.client.admin.Restore;
 import io.millrace.error.ErrorCode;
 import io.millrace.objects.fixture.FaultyStore;
 import io.millrace.objects.fixture.FaultyStore.Operation;
@@ -33,7 +32,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -69,11 +67,11 @@ class InterruptedRestoreTest {
             client.admin().createTopic(NewTopic.of("orders", 6));
             send(client, "orders", "a", "b");
             for (int i = 0; i < GROUPS; i++) {
-                long epoch = Objects.requireNonNull(client.positions()
+                long epoch = Objects.requireNonNull(client.groups()
                                 .claim("g" + i, List.of(ORDERS), StartAt.start())
                                 .get(ORDERS))
                         .ownerEpoch();
-                client.positions().commit("g" + i, Map.of(ORDERS, new Positions.Commit(1, epoch, -1, METADATA)));
+                client.groups().commit("g" + i, ORDERS, 1, epoch, METADATA);
             }
             source = new Repository(
                     new DirectoryStore(root), client.admin().backups().create().repository());

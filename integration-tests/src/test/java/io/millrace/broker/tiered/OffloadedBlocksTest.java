@@ -10,7 +10,7 @@ import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
-import io.millrace.client.Quotas;
+import io.millrace.client.admin.Quotas;
 import io.millrace.objects.fixture.FaultyStore;
 import io.millrace.objects.format.Repository;
 import io.millrace.storage.index.ExtentRow;

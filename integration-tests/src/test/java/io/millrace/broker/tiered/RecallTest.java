@@ -21,7 +21,7 @@ import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
-import io.millrace.client.Restore;
+import io.millrace.client.admin.Restore;
 import io.millrace.internal.v1.CountOffloadedResponse;
 import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.it.backup.BackupSteps;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.broker.fixture.SecuredBroker;
-import io.millrace.client.Access;
 import io.millrace.client.NewTopic;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.QueueWorker;
-import io.millrace.client.Restore;
+import io.millrace.client.admin.Access;
+import io.millrace.client.admin.Restore;
 import io.millrace.objects.format.Manifest;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.DirectoryStore;

@@ -24,7 +24,7 @@ import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.name.Namespace;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
-import io.millrace.client.Restore;
+import io.millrace.client.admin.Restore;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.BatchHeader;
 import io.millrace.record.Compression;

@@ -3,8 +3,8 @@ package io.millrace.broker.tiered;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.millrace.client.Backups;
-import io.millrace.client.Restore;
+import io.millrace.client.admin.Backups;
+import io.millrace.client.admin.Restore;
 import io.millrace.objects.format.Lock;
 import io.millrace.objects.format.ObjectId;
 import io.millrace.objects.format.Repository;

@@ -18,9 +18,7 @@ import io.millrace.backup.v1.SnapshotEntry;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.clean.Erasures;
 import io.millrace.broker.fixture.TestBroker;
-import io.millrace.client.Backups;
 import io.millrace.client.Consumer;
-import io.millrace.client.ErasureReceipt;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
@@ -28,9 +26,11 @@ import io.millrace.client.NewTopic;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.QueueSettings;
-import io.millrace.client.Restore;
-import io.millrace.client.StartAt;
+import io.millrace.client.Replay;
 import io.millrace.client.TopicPartition;
+import io.millrace.client.admin.Backups;
+import io.millrace.client.admin.ErasureReceipt;
+import io.millrace.client.admin.Restore;
 import io.millrace.error.ErrorCode;
 import io.millrace.objects.fixture.FaultyStore;
 import io.millrace.objects.format.Manifest;
@@ -186,7 +186,10 @@ class RestoreTopicTest {
     void completesATransactionThatHadCommittedAndAbortsAnother() {
         send(client, "orders", "a", "b");
         try (Consumer consumer = client.newConsumer()) {
-            consumer.claim("billing", List.of(ORDERS), StartAt.start());
+            consumer.replay(Replay.of("orders")
+                    .partitions(ORDERS.partition())
+                    .group("billing")
+                    .follow());
             SOON.until(() -> client.transactions("t", Duration.ofMinutes(10))
                             .run(consumer, Duration.ofSeconds(1), (transaction, records) -> {
                                 transaction.send(record("orders", "pending"));

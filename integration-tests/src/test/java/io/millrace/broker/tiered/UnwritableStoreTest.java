@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.broker.access.Caller;
-import io.millrace.client.Backups;
-import io.millrace.client.Restore;
+import io.millrace.client.admin.Backups;
+import io.millrace.client.admin.Restore;
 import io.millrace.objects.fixture.FaultyStore;
 import io.millrace.objects.format.Repository;
 import io.millrace.testing.FullStage;

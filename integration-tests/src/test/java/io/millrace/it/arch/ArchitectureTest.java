@@ -485,7 +485,7 @@ class ArchitectureTest {
     static final ArchRule clientShowsNoWireType = methods()
             .that()
             .areDeclaredInClassesThat()
-            .resideInAPackage("io.millrace.client")
+            .resideInAnyPackage("io.millrace.client", "io.millrace.client.admin")
             .and()
             .arePublic()
             .should(showNoWireType());

@@ -4,10 +4,10 @@ import static io.millrace.it.backup.BackupSteps.puts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.millrace.client.Backups;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
+import io.millrace.client.admin.Backups;
 import io.millrace.it.cluster.ForkedBroker;
 import io.millrace.testing.Nightly;
 import io.millrace.testing.TestSize;

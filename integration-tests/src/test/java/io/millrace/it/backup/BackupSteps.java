@@ -5,13 +5,13 @@ import static org.awaitility.Awaitility.await;
 
 import io.millrace.broker.fixture.Failures;
 import io.millrace.client.Admin;
-import io.millrace.client.Backups;
 import io.millrace.client.Consumer;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
-import io.millrace.client.Restore;
 import io.millrace.client.TopicPartition;
+import io.millrace.client.admin.Backups;
+import io.millrace.client.admin.Restore;
 import io.millrace.it.cluster.ForkedBroker;
 import io.millrace.it.cluster.MetricsPage;
 import io.millrace.testing.TestSize;

@@ -11,9 +11,9 @@ import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.QueueWorker;
-import io.millrace.client.Restore;
 import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
+import io.millrace.client.admin.Restore;
 import io.millrace.it.backup.BackupSteps.Content;
 import io.millrace.it.cluster.ClusterBuilder;
 import io.millrace.it.cluster.ForkedBroker;
@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -97,10 +98,14 @@ public final class LostCluster implements AutoCloseable {
                     .collect(Collectors.toMap(
                             number -> new TopicPartition(topic, number),
                             number -> (long) number % recordsPerPartition));
-            try (Consumer consumer = client.newConsumer()) {
-                consumer.claim("readers", offsets.keySet(), StartAt.start());
-                consumer.commit(offsets);
-            }
+            var claims = client.groups().claim("readers", offsets.keySet(), StartAt.start());
+            offsets.forEach((partition, offset) -> client.groups()
+                    .commit(
+                            "readers",
+                            partition,
+                            offset,
+                            Objects.requireNonNull(claims.get(partition)).ownerEpoch(),
+                            ""));
         }
         client.queues().create("work", topics.get(0), true, QueueSettings.DEFAULT);
         try (QueueWorker unused = client.work("work").concurrency(50).handle(message -> {})) {

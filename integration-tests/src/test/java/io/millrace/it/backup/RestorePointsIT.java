@@ -11,17 +11,16 @@ import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.Reassigner;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
-import io.millrace.client.Backups;
 import io.millrace.client.Consumer;
 import io.millrace.client.ConsumerRecord;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
 import io.millrace.client.Producer;
-import io.millrace.client.Restore;
-import io.millrace.client.StartAt;
-import io.millrace.client.TopicPartition;
+import io.millrace.client.Replay;
 import io.millrace.client.Transactions;
+import io.millrace.client.admin.Backups;
+import io.millrace.client.admin.Restore;
 import io.millrace.error.ErrorCode;
 import io.millrace.it.load.Meanwhile;
 import io.millrace.replication.state.row.OffsetGaps;
@@ -50,7 +49,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(600)
 class RestorePointsIT {
     private static final List<String> TOPICS = List.of("input", "plain", "left", "right");
-    private static final List<TopicPartition> INPUT = List.of(new TopicPartition("input", 0));
     private static final Duration POLL = Duration.ofMillis(50);
 
     private record Points(String repository, List<Instant> times) {}
@@ -139,7 +137,7 @@ class RestorePointsIT {
     private static void copy(MillraceClient client, BooleanSupplier running) {
         try (Consumer consumer = client.newConsumer();
                 Producer producer = client.newProducer()) {
-            consumer.claim("plain", INPUT, StartAt.start());
+            consumer.replay(Replay.of("input").partitions(0).group("plain").follow());
             while (running.getAsBoolean()) {
                 consumer.poll(POLL).stream()
                         .map(one -> producer.send(record("plain", text(one))))
@@ -153,7 +151,7 @@ class RestorePointsIT {
     private static void copyInTransactions(MillraceClient client, BooleanSupplier running) {
         Transactions transactions = client.transactions("exact");
         try (Consumer consumer = client.newConsumer()) {
-            consumer.claim("exact", INPUT, StartAt.start());
+            consumer.replay(Replay.of("input").partitions(0).group("exact").follow());
             while (running.getAsBoolean()) {
                 transactions.run(consumer, POLL, (transaction, records) -> {
                     for (ConsumerRecord one : records) {

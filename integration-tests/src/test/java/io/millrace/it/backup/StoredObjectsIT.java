@@ -7,14 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TextRecords;
-import io.millrace.client.Backups;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
 import io.millrace.client.PartitionDescription;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
-import io.millrace.client.Restore;
+import io.millrace.client.admin.Backups;
+import io.millrace.client.admin.Restore;
 import io.millrace.it.backup.BackupSteps.Content;
 import io.millrace.it.cluster.CliTool;
 import io.millrace.objects.format.Repository;

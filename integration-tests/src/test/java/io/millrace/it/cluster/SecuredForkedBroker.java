@@ -2,11 +2,11 @@ package io.millrace.it.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.client.Access;
 import io.millrace.client.ClientConfig;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.TlsConfig;
+import io.millrace.client.admin.Access;
 import java.io.IOException;
 import java.io.Reader;
 import java.nio.file.Files;

@@ -2,8 +2,8 @@ package io.millrace.it.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.client.ClusterDescription;
 import io.millrace.client.MillraceException;
+import io.millrace.client.admin.ClusterDescription;
 import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.faults.fault.Fault;
 import io.millrace.it.faults.fault.KillMirror;

@@ -11,7 +11,7 @@ import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
 import io.millrace.client.PartitionDescription;
 import io.millrace.client.ProducerRecord;
-import io.millrace.client.StartAt;
+import io.millrace.client.Replay;
 import io.millrace.client.TopicPartition;
 import io.millrace.client.Transformation;
 import io.millrace.it.cluster.CliTool;
@@ -130,7 +130,7 @@ final class BalanceCommandsIT {
         client.admin().createTopic(NewTopic.beside("in", "out"));
         writeAt("in", 3, 0).add(record("in", 3)).send();
         try (Consumer consumer = client.newConsumer()) {
-            consumer.claim("copy", List.of(new TopicPartition("in", 3)), StartAt.start());
+            consumer.replay(Replay.of("in").partitions(3).group("copy").follow());
             Transformation copy = client.transform(consumer, one -> List.of(ProducerRecord.of("out", one.value())));
             Awaitility.await().pollInSameThread().atMost(LONG).until(() -> copy.run(Duration.ofMillis(100)) > 0);
         }

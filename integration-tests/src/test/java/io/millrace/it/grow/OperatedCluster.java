@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.contentOf;
 
 import io.millrace.broker.fixture.Failures;
 import io.millrace.client.ClientConfig;
-import io.millrace.client.ClusterDescription;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
 import io.millrace.client.TlsConfig;
+import io.millrace.client.admin.ClusterDescription;
 import io.millrace.error.ErrorCode;
 import io.millrace.it.ManualPage;
 import io.millrace.it.check.HistoryChecker;

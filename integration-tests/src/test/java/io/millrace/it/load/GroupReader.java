@@ -1,11 +1,10 @@
 package io.millrace.it.load;
 
-import io.millrace.client.ClaimedPosition;
 import io.millrace.client.Consumer;
 import io.millrace.client.ConsumerRecord;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
-import io.millrace.client.StartAt;
+import io.millrace.client.Replay;
 import io.millrace.client.TopicPartition;
 import io.millrace.error.ErrorCode;
 import io.millrace.it.check.History;
@@ -52,12 +51,11 @@ final class GroupReader extends Worker {
 
     private void live(Consumer consumer, String life, MillraceClient with) {
         int count = with.admin().describeTopic(topic).partitions().size();
-        List<TopicPartition> all = IntStream.range(0, count)
-                .mapToObj(each -> new TopicPartition(topic, each))
-                .toList();
-        Map<TopicPartition, ClaimedPosition> claimed = consumer.claim(GROUP, all, StartAt.start());
-        claimed.forEach((partition, found) ->
-                history.position(new Position(partition.partition(), found.position(), Kind.FOUND)));
+        List<Integer> all = IntStream.range(0, count).boxed().toList();
+        consumer.replay(Replay.of(topic).partitions(all).group(GROUP).follow());
+        for (TopicPartition each : consumer.assignment()) {
+            history.position(new Position(each.partition(), consumer.position(each), Kind.FOUND));
+        }
         long until = System.nanoTime() + LIFE_NANOS;
         Map<TopicPartition, Long> next = new HashMap<>();
         while (System.nanoTime() < until && !isEnding()) {

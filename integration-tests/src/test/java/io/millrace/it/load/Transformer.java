@@ -6,8 +6,7 @@ import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
 import io.millrace.client.ProducerRecord;
-import io.millrace.client.StartAt;
-import io.millrace.client.TopicPartition;
+import io.millrace.client.Replay;
 import io.millrace.client.Transformation;
 import java.time.Duration;
 import java.util.List;
@@ -46,12 +45,10 @@ public final class Transformer {
     private static void claim(Consumer consumer, int partitions) {
         while (true) {
             try {
-                consumer.claim(
-                        GROUP,
-                        IntStream.range(0, partitions)
-                                .mapToObj(each -> new TopicPartition("in", each))
-                                .toList(),
-                        StartAt.start());
+                consumer.replay(Replay.of("in")
+                        .partitions(IntStream.range(0, partitions).toArray())
+                        .group(GROUP)
+                        .follow());
                 return;
             } catch (MillraceException e) {
                 System.out.println("no claim yet: " + e.getMessage());

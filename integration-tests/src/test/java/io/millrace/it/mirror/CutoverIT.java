@@ -3,7 +3,7 @@ package io.millrace.it.mirror;
 import static io.millrace.it.mirror.KafkaClients.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.client.ClusterDescription;
+import io.millrace.client.admin.ClusterDescription;
 import io.millrace.it.load.Program;
 import io.millrace.testing.Nightly;
 import io.millrace.testing.TestSize;

@@ -4,7 +4,7 @@ import static io.millrace.it.mirror.KafkaClients.get;
 import static io.millrace.it.mirror.Migration.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.client.MirrorTopic;
+import io.millrace.client.admin.MirrorTopic;
 import io.millrace.it.load.Meanwhile;
 import io.millrace.it.load.Program;
 import io.millrace.testing.ApacheKafka;

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.TestCertificates;
-import io.millrace.client.Access;
 import io.millrace.client.PartitionDescription;
+import io.millrace.client.admin.Access;
 import io.millrace.error.ErrorCode;
 import io.millrace.it.cluster.CliTool;
 import io.millrace.it.cluster.ForkedBroker;

@@ -5,7 +5,7 @@ import static io.millrace.it.mirror.Migration.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.fixture.Failures;
-import io.millrace.client.MirrorTopic;
+import io.millrace.client.admin.MirrorTopic;
 import io.millrace.testing.ApacheKafka;
 import io.millrace.testing.Nightly;
 import java.io.IOException;

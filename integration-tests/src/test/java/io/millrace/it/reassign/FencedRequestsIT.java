@@ -22,7 +22,7 @@ import io.millrace.client.NewTopic;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.QueueSettings;
-import io.millrace.client.StartAt;
+import io.millrace.client.Replay;
 import io.millrace.client.TopicPartition;
 import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.internal.v1.PositionsRequest;
@@ -30,7 +30,6 @@ import io.millrace.it.load.Meanwhile;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.LongSupplier;
@@ -89,7 +88,10 @@ class FencedRequestsIT {
     private static void useGroup(MillraceClient client, long logStart) {
         TopicPartition partition = new TopicPartition(TOPIC, 0);
         try (Consumer consumer = client.newConsumer()) {
-            consumer.claim("readers", List.of(partition), StartAt.start());
+            consumer.replay(Replay.of(partition.topic())
+                    .partitions(partition.partition())
+                    .group("readers")
+                    .follow());
             consumer.commit(Map.of(partition, logStart + 1));
         }
         assertThat(client.groups().describe("readers").partitions())

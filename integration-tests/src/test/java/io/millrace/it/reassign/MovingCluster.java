@@ -18,7 +18,7 @@ import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
-import io.millrace.client.Verification;
+import io.millrace.client.admin.Verification;
 import io.millrace.it.check.History;
 import io.millrace.it.check.HistoryChecker;
 import io.millrace.it.load.Meanwhile;

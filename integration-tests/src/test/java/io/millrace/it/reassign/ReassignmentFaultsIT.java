@@ -6,9 +6,9 @@ import static io.millrace.it.reassign.MovingCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.fixture.Failures;
-import io.millrace.client.BalanceDescription;
-import io.millrace.client.ClusterDescription;
 import io.millrace.client.NewTopic;
+import io.millrace.client.admin.BalanceDescription;
+import io.millrace.client.admin.ClusterDescription;
 import io.millrace.it.cluster.Breakpoint;
 import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.load.Workload;

@@ -9,7 +9,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.millrace.client.Access;
 import io.millrace.client.ClientConfig;
 import io.millrace.client.Consumer;
 import io.millrace.client.GroupDescription;
@@ -21,9 +20,11 @@ import io.millrace.client.NewTopic;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.QueueSettings;
-import io.millrace.client.Restore;
+import io.millrace.client.Replay;
 import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
+import io.millrace.client.admin.Access;
+import io.millrace.client.admin.Restore;
 import io.millrace.error.ErrorCode;
 import io.millrace.it.backup.BackupSteps;
 import io.millrace.it.cluster.ForkedCluster;
@@ -98,7 +99,10 @@ final class DisasterDrillIT {
         }
         write(client, "orders", "kept", 100);
         try (Consumer consumer = client.newConsumer()) {
-            consumer.claim("billing", List.of(ORDERS), StartAt.start());
+            consumer.replay(Replay.of("orders")
+                    .partitions(ORDERS.partition())
+                    .group("billing")
+                    .follow());
             consumer.commit(Map.of(ORDERS, 91L));
         }
         var unusedQueue = client.queues().create("restored", "orders", false, QueueSettings.DEFAULT);

@@ -3,10 +3,10 @@ package io.millrace.it.site;
 import static io.millrace.it.site.Site.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.client.Access;
-import io.millrace.client.MirrorTopic.State;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.TopicDescription;
+import io.millrace.client.admin.Access;
+import io.millrace.client.admin.MirrorTopic.State;
 import io.millrace.it.cluster.CliTool;
 import io.millrace.testing.Nightly;
 import java.io.IOException;

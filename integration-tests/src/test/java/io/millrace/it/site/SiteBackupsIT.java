@@ -7,9 +7,9 @@ import static io.millrace.it.site.Site.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.fixture.Failures;
-import io.millrace.client.Backups;
 import io.millrace.client.NewTopic;
 import io.millrace.client.QueueSettings;
+import io.millrace.client.admin.Backups;
 import io.millrace.error.ErrorCode;
 import io.millrace.testing.Nightly;
 import java.io.IOException;

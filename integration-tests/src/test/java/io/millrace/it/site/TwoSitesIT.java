@@ -9,11 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.millrace.client.BrowsedMessage;
-import io.millrace.client.Consumer;
-import io.millrace.client.ErasureReceipt;
 import io.millrace.client.GroupPosition;
-import io.millrace.client.MirrorTopic;
-import io.millrace.client.MirrorTopic.State;
 import io.millrace.client.NewTopic;
 import io.millrace.client.PartitionDescription;
 import io.millrace.client.Placement;
@@ -27,6 +23,9 @@ import io.millrace.client.RecordMetadata;
 import io.millrace.client.RetryAfterException;
 import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
+import io.millrace.client.admin.ErasureReceipt;
+import io.millrace.client.admin.MirrorTopic;
+import io.millrace.client.admin.MirrorTopic.State;
 import io.millrace.testing.AlsoNightly;
 import io.millrace.testing.ByteSearch;
 import io.millrace.testing.FullStage;
@@ -146,9 +145,7 @@ class TwoSitesIT {
     void aGroupThatHasNeverCommittedContinuesWhereItJoined() {
         east.admin().createTopic(NewTopic.of(TOPIC, 1));
         east.write(TOPIC, "before");
-        try (Consumer consumer = east.client().newConsumer()) {
-            consumer.claim("billing", List.of(new TopicPartition(TOPIC, 0)), StartAt.end());
-        }
+        east.client().groups().claim("billing", List.of(new TopicPartition(TOPIC, 0)), StartAt.end());
         east.write(TOPIC, "unread");
         east.admin().setReadOnly(TOPIC, true);
 

@@ -23,7 +23,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -86,10 +85,10 @@ record StoredData(Map<String, Object> state) {
     }
 
     static void commit(MillraceClient client, String group) {
-        try (Consumer consumer = client.newConsumer()) {
-            consumer.claim(group, ORDERS, StartAt.start());
-            consumer.commit(ORDERS.stream().collect(Collectors.toMap(partition -> partition, any -> COMMITTED)));
-        }
+        client.groups()
+                .claim(group, ORDERS, StartAt.start())
+                .forEach((partition, claim) ->
+                        client.groups().commit(group, partition, COMMITTED, claim.ownerEpoch(), ""));
     }
 
     /** Writes records whose key and value are "TOPIC-PARTITION-NUMBER", and expects the numbers as their offsets. */

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.client.MillraceClient;
-import io.millrace.client.MirrorTopic;
-import io.millrace.client.Mirrors;
+import io.millrace.client.admin.MirrorTopic;
+import io.millrace.client.admin.Mirrors;
 import io.millrace.it.faults.testbed.BufferLeaks;
 import io.millrace.it.faults.testbed.Records;
 import io.millrace.it.faults.testbed.Round;

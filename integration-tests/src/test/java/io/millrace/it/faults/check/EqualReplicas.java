@@ -2,7 +2,7 @@ package io.millrace.it.faults.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.client.Verification;
+import io.millrace.client.admin.Verification;
 import io.millrace.it.faults.testbed.Round;
 import io.millrace.it.faults.testbed.Testbed;
 import io.millrace.it.faults.testbed.Waits;

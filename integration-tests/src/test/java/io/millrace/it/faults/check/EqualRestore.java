@@ -2,12 +2,12 @@ package io.millrace.it.faults.check;
 
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
-import io.millrace.client.Backups;
 import io.millrace.client.GroupSummary;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.QueueSummary;
-import io.millrace.client.Restore;
+import io.millrace.client.admin.Backups;
+import io.millrace.client.admin.Restore;
 import io.millrace.it.backup.BackupSteps;
 import io.millrace.it.cluster.ForkedBroker;
 import io.millrace.it.faults.testbed.BufferLeaks;

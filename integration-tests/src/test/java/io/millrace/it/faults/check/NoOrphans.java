@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.backup.v1.SnapshotEntry;
 import io.millrace.broker.fixture.Failures;
-import io.millrace.client.Backups;
+import io.millrace.client.admin.Backups;
 import io.millrace.it.faults.testbed.Round;
 import io.millrace.it.faults.testbed.Waits;
 import io.millrace.objects.format.Manifest;

@@ -1,6 +1,6 @@
 package io.millrace.it.faults.check;
 
-import io.millrace.client.ClusterDescription;
+import io.millrace.client.admin.ClusterDescription;
 import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.faults.testbed.RackClient;
 import io.millrace.it.faults.testbed.Round;

@@ -2,9 +2,9 @@ package io.millrace.it.faults.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.client.Backups;
 import io.millrace.client.MillraceException;
-import io.millrace.client.Restore;
+import io.millrace.client.admin.Backups;
+import io.millrace.client.admin.Restore;
 import io.millrace.it.cluster.FaultyMount.Failure;
 import io.millrace.it.faults.testbed.Waits;
 import java.util.Locale;

@@ -2,8 +2,8 @@ package io.millrace.it.faults.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.client.ClusterDescription;
-import io.millrace.client.Verification;
+import io.millrace.client.admin.ClusterDescription;
+import io.millrace.client.admin.Verification;
 import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.cluster.Rot;
 import io.millrace.it.faults.testbed.Waits;

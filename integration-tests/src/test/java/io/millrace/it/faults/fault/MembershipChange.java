@@ -1,6 +1,6 @@
 package io.millrace.it.faults.fault;
 
-import io.millrace.client.ClusterDescription;
+import io.millrace.client.admin.ClusterDescription;
 import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.faults.testbed.Waits;
 import java.util.Optional;

@@ -2,7 +2,7 @@ package io.millrace.it.faults.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.client.Backups;
+import io.millrace.client.admin.Backups;
 import io.millrace.it.cluster.FaultyMount;
 import io.millrace.it.cluster.FaultyMount.Failure;
 import io.millrace.it.faults.testbed.Waits;

@@ -2,8 +2,8 @@ package io.millrace.it.faults.operation;
 
 import static java.util.Objects.requireNonNull;
 
-import io.millrace.client.Backups;
 import io.millrace.client.MillraceException;
+import io.millrace.client.admin.Backups;
 import io.millrace.error.ErrorCode;
 import io.millrace.it.faults.testbed.Round;
 import java.time.Duration;

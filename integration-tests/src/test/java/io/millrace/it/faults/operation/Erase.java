@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.client.ErasureReceipt;
 import io.millrace.client.MillraceException;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
+import io.millrace.client.admin.ErasureReceipt;
 import io.millrace.error.ErrorCode;
 import io.millrace.it.faults.testbed.Records;
 import io.millrace.it.faults.testbed.Round;

@@ -1,9 +1,9 @@
 package io.millrace.it.faults.operation;
 
 import io.millrace.client.Admin;
-import io.millrace.client.ClusterDescription;
 import io.millrace.client.MillraceException;
 import io.millrace.client.PartitionDescription;
+import io.millrace.client.admin.ClusterDescription;
 import io.millrace.error.ErrorCode;
 import io.millrace.it.faults.testbed.Deck;
 import io.millrace.it.faults.testbed.Round;

@@ -2,7 +2,7 @@ package io.millrace.it.faults.probe;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.client.ClusterDescription;
+import io.millrace.client.admin.ClusterDescription;
 import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.faults.testbed.Waits;
 import java.net.http.HttpResponse;

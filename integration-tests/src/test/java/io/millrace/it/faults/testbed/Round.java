@@ -5,7 +5,7 @@ import com.google.common.collect.Multiset;
 import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
-import io.millrace.client.NewLink;
+import io.millrace.client.admin.NewLink;
 import io.millrace.it.cluster.ForkedBroker;
 import io.millrace.it.cluster.Network;
 import io.millrace.testing.FreePorts;
