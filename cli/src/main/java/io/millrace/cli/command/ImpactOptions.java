@@ -13,7 +13,7 @@ public final class ImpactOptions {
 
     @Option(
             names = {"-y", "--yes"},
-            description = "Do not prompt before messages are removed. Required for that if there is no terminal.")
+            description = "Do not ask before removing messages. Without a terminal, a change that may remove messages needs this option.")
     private boolean yes;
 
     public boolean isDryRun() {

@@ -52,7 +52,7 @@ final class DefinitionsImportCommand extends ListingCommand {
     @Option(
             names = {"-y", "--yes"},
             description =
-                    "Do not prompt before dropping messages or merging virtual hosts. Required for that if there is no terminal.")
+                    "Do not ask before dropping messages or merging virtual hosts. Without a terminal, an import that would do either needs this option.")
     private boolean yes;
 
     @Override
