@@ -13,7 +13,8 @@ public final class ImpactOptions {
 
     @Option(
             names = {"-y", "--yes"},
-            description = "Do not ask before removing messages. Without a terminal, a change that may remove messages needs this option.")
+            description =
+                    "Do not ask before removing messages. Without a terminal, a change that may remove messages needs this option.")
     private boolean yes;
 
     public boolean isDryRun() {

@@ -48,7 +48,8 @@ record LaterErasures(
         RestorePoint newest = found.point();
         String reason = found.damage();
         if (reason == null && !newest.image().has(Capability.COPIED_ERASURES)) {
-            reason = "the source cluster ran a release before 0.6, or had not finalized its upgrade, so its erasures may be in no restore point";
+            reason =
+                    "the source cluster ran a release before 0.6, or had not finalized its upgrade, so its erasures may be in no restore point";
         }
         List<History> histories = new ArrayList<>();
         if (number(newest) > number(point)) {
