@@ -17,10 +17,5 @@ public record DecodedRecord(
      * @param problem the reason why it could not be decoded, or an empty string
      * @param typeName the full name of the Protobuf message, or of the Avro record or union branch, or an empty string
      */
-    public record Data(int schemaId, @Nullable String json, String problem, String typeName) {
-        /** Creates data without a type name. */
-        public Data(int schemaId, @Nullable String json, String problem) {
-            this(schemaId, json, problem, "");
-        }
-    }
+    public record Data(int schemaId, @Nullable String json, String problem, String typeName) {}
 }

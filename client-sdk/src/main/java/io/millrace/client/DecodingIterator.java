@@ -83,7 +83,7 @@ final class DecodingIterator implements Iterator<DecodedRecord> {
 
     private static DecodedRecord.@Nullable Data unsent(byte @Nullable [] data) {
         int id = data == null ? 0 : SchemaIds.of(data);
-        return id <= 0 ? null : new DecodedRecord.Data(id, null, "The record is larger than 4 MiB.");
+        return id <= 0 ? null : new DecodedRecord.Data(id, null, "The record is larger than 4 MiB.", "");
     }
 
     private static DecodedRecord.@Nullable Data data(DecodedData wire) {

@@ -27,16 +27,6 @@ public record NewTopic(
         config = Map.copyOf(config);
     }
 
-    public NewTopic(
-            String name,
-            int partitions,
-            int replication,
-            Placement placement,
-            Map<String, String> config,
-            String beside) {
-        this(name, partitions, replication, placement, config, beside, false);
-    }
-
     public static NewTopic of(String name) {
         return new NewTopic(name, 0, 0, Placement.RANGES, Map.of(), "", true);
     }
@@ -50,7 +40,7 @@ public record NewTopic(
     }
 
     public NewTopic placedBy(Placement chosen) {
-        return new NewTopic(name, partitions, replication, chosen, config, beside);
+        return new NewTopic(name, partitions, replication, chosen, config, beside, false);
     }
 
     public NewTopic configuredBy(Map<String, String> settings) {

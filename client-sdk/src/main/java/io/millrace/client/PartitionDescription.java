@@ -48,10 +48,5 @@ public record PartitionDescription(
      * @param offset the group's first unread offset, or that of the queue's oldest unfinished or dead message
      * @param queue the name of the queue; empty for a group
      */
-    public record Pin(String groupId, long offset, String queue) {
-        /** Creates the pin of a group. */
-        public Pin(String groupId, long offset) {
-            this(groupId, offset, "");
-        }
-    }
+    public record Pin(String groupId, long offset, String queue) {}
 }

@@ -6,9 +6,4 @@ package io.millrace.client;
  *
  * @param skipped how many of these offsets were skipped after a recovery, a restore or a failover
  */
-public record QueueRewind(int partition, long from, long to, long skipped) {
-    /** Creates a range without skipped offsets. */
-    public QueueRewind(int partition, long from, long to) {
-        this(partition, from, to, 0);
-    }
-}
+public record QueueRewind(int partition, long from, long to, long skipped) {}

@@ -56,6 +56,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
@@ -384,39 +385,34 @@ public final class Queues {
      * @throws InvalidRequestException if {@code to} is an offset, and the queue has several partitions
      */
     public List<QueueRewind> rewind(String queue, StartAt to) {
-        return rewind(rewindRequest(queue).setPoint(Wire.startPoint(to)));
+        return rewind(queue, OptionalInt.empty(), to, false);
     }
 
-    /** Like {@link #rewind(String, StartAt)}, for one partition. */
-    public List<QueueRewind> rewind(String queue, int partition, StartAt to) {
-        return rewind(rewindRequest(queue).setPartition(partition).setPoint(Wire.startPoint(to)));
-    }
-
-    /** Like {@link #rewind(String, StartAt)}, to the first message that is no older than {@code back}. */
-    public List<QueueRewind> rewind(String queue, Duration back) {
-        return rewind(rewindRequest(queue).setBackMillis(back.toMillis()));
-    }
-
-    /** Returns what {@link #rewind(String, StartAt)} would do, without changing anything. */
-    public List<QueueRewind> planRewind(String queue, StartAt to) {
-        return rewind(rewindRequest(queue).setPoint(Wire.startPoint(to)).setDryRun(true));
-    }
-
-    /** Returns what {@link #rewind(String, int, StartAt)} would do, without changing anything. */
-    public List<QueueRewind> planRewind(String queue, int partition, StartAt to) {
-        return rewind(rewindRequest(queue)
-                .setPartition(partition)
+    /**
+     * Like {@link #rewind(String, StartAt)}.
+     *
+     * @param partition empty for all
+     * @param dryRun whether to return the result without changing anything
+     */
+    public List<QueueRewind> rewind(String queue, OptionalInt partition, StartAt to, boolean dryRun) {
+        RewindQueueRequest.Builder request = RewindQueueRequest.newBuilder()
+                .setQueue(queue)
                 .setPoint(Wire.startPoint(to))
-                .setDryRun(true));
+                .setDryRun(dryRun);
+        partition.ifPresent(request::setPartition);
+        return rewind(request);
     }
 
-    /** Returns what {@link #rewind(String, Duration)} would do, without changing anything. */
-    public List<QueueRewind> planRewind(String queue, Duration back) {
-        return rewind(rewindRequest(queue).setBackMillis(back.toMillis()).setDryRun(true));
-    }
-
-    private static RewindQueueRequest.Builder rewindRequest(String queue) {
-        return RewindQueueRequest.newBuilder().setQueue(queue);
+    /**
+     * Like {@link #rewind(String, StartAt)}, to the first message that is no older than {@code back} by the broker's clock.
+     *
+     * @param dryRun whether to return the result without changing anything
+     */
+    public List<QueueRewind> rewind(String queue, Duration back, boolean dryRun) {
+        return rewind(RewindQueueRequest.newBuilder()
+                .setQueue(queue)
+                .setBackMillis(back.toMillis())
+                .setDryRun(dryRun));
     }
 
     private List<QueueRewind> rewind(RewindQueueRequest.Builder request) {
@@ -432,25 +428,20 @@ public final class Queues {
      * @throws InvalidRequestException if {@code before} is an offset, and the queue has several partitions
      */
     public long purge(String queue, StartAt before) {
-        return purge(purgeRequest(queue).setBefore(Wire.startPoint(before)));
+        return purge(queue, OptionalInt.empty(), before, false);
     }
 
-    /** Like {@link #purge(String, StartAt)}, for one partition. */
-    public long purge(String queue, int partition, StartAt before) {
-        return purge(purgeRequest(queue).setPartition(partition).setBefore(Wire.startPoint(before)));
-    }
-
-    /** Returns how many messages {@link #purge} would discard, without changing anything. */
-    public long planPurge(String queue, StartAt before) {
-        return purge(purgeRequest(queue).setBefore(Wire.startPoint(before)).setDryRun(true));
-    }
-
-    /** Like {@link #planPurge(String, StartAt)}, for one partition. */
-    public long planPurge(String queue, int partition, StartAt before) {
-        return purge(purgeRequest(queue)
-                .setPartition(partition)
-                .setBefore(Wire.startPoint(before))
-                .setDryRun(true));
+    /**
+     * Like {@link #purge(String, StartAt)}.
+     *
+     * @param partition empty for all
+     * @param dryRun whether to count the messages without changing anything
+     */
+    public long purge(String queue, OptionalInt partition, StartAt before, boolean dryRun) {
+        PurgeQueueRequest.Builder request =
+                purgeRequest(queue).setBefore(Wire.startPoint(before)).setDryRun(dryRun);
+        partition.ifPresent(request::setPartition);
+        return purge(request);
     }
 
     /**

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -268,7 +269,8 @@ final class PrioritiesAndLimitsTest extends BrokerFixture {
         publishDelayed(7, 3_600_000);
         publish(0, 2);
         try (MillraceClient client = Millrace.connect("127.0.0.1:" + broker.grpcPort())) {
-            await().atMost(PATIENCE).until(() -> client.queues().planPurge(queue, StartAt.offset(3)) == 2);
+            await().atMost(PATIENCE)
+                    .until(() -> client.queues().purge(queue, OptionalInt.empty(), StartAt.offset(3), true) == 2);
             assertThat(client.queues().purge(queue, StartAt.offset(3))).isEqualTo(2);
             client.queues().postpone(queue, 0, 0, Duration.ofMillis(1));
         }

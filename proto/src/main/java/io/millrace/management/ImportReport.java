@@ -22,10 +22,6 @@ public record ImportReport(
         int policies,
         long droppedMessages,
         List<String> startProblems) {
-    /** Creates a report without topics and policies. */
-    public ImportReport(int namespaces, int exchanges, int queues, int bindings, int created, List<Skipped> skipped) {
-        this(namespaces, exchanges, queues, bindings, created, skipped, 0, 0, 0, List.of());
-    }
 
     /**
      * @param kind such as {@code user}, {@code policy} or {@code queue}

@@ -22,22 +22,7 @@ public record QueueStatistics(
         long oldestMillis,
         long heldMillis) {
     public static final QueueStatistics ZERO =
-            new QueueStatistics(0, 0, 0, 0, Rate.ZERO, Rate.ZERO, Rate.ZERO, Rate.ZERO, 0, 0);
-
-    /** Creates the statistics of a queue that holds back neither retention nor compaction. */
-    public QueueStatistics(
-            int leader,
-            long ready,
-            long unacked,
-            int consumers,
-            Rate published,
-            Rate delivered,
-            Rate redelivered,
-            Rate acked,
-            long dead,
-            long oldestMillis) {
-        this(leader, ready, unacked, consumers, published, delivered, redelivered, acked, dead, oldestMillis, 0);
-    }
+            new QueueStatistics(0, 0, 0, 0, Rate.ZERO, Rate.ZERO, Rate.ZERO, Rate.ZERO, 0, 0, 0);
 
     /** Returns the sum of two queues, with the leader of this one. */
     public QueueStatistics plus(QueueStatistics other) {

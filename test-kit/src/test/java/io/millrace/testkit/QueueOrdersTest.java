@@ -27,6 +27,7 @@ import io.millrace.testing.FullStage;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
@@ -75,9 +76,9 @@ class QueueOrdersTest {
         })) {
             awaitDone(client, queue, 2_999);
             seen.add(7);
-            assertThat(client.queues().planRewind(queue, StartAt.offset(1_000)))
-                    .containsExactly(new QueueRewind(0, 1_000, 3_000));
-            assertThat(client.queues().rewind(queue, StartAt.start())).containsExactly(new QueueRewind(0, 0, 3_000));
+            assertThat(client.queues().rewind(queue, OptionalInt.empty(), StartAt.offset(1_000), true))
+                    .containsExactly(new QueueRewind(0, 1_000, 3_000, 0));
+            assertThat(client.queues().rewind(queue, StartAt.start())).containsExactly(new QueueRewind(0, 0, 3_000, 0));
             awaitDone(client, queue, 5_998);
         }
         List<Integer> again = List.copyOf(seen).subList(3_000, 5_999);

@@ -157,7 +157,7 @@ class RetentionTurnedTest {
                 .findFirst()
                 .orElseThrow()
                 .id();
-        assertThat(kept.retention().pins()).containsExactly(new PartitionDescription.Pin(id, 0));
+        assertThat(kept.retention().pins()).containsExactly(new PartitionDescription.Pin(id, 0, ""));
         millrace.clock().advance(Duration.ofMinutes(41));
         assertThat(values(client, orders)).as("the bound").isEmpty();
     }

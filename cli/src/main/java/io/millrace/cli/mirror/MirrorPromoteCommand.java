@@ -58,7 +58,7 @@ final class MirrorPromoteCommand extends PromotionCommand {
         List<String> shown = List.of();
         Mirrors.OnDifference onDifference =
                 acceptsDifferences ? Mirrors.OnDifference.ACCEPT : Mirrors.OnDifference.BLOCK;
-        Mirrors.Promotion result = new Mirrors.Promotion(List.of(), List.of(), List.of());
+        Mirrors.Promotion result = new Mirrors.Promotion(List.of(), List.of(), List.of(), List.of());
         while (true) {
             List<String> reasons;
             try {

@@ -5,6 +5,7 @@ import io.millrace.cli.output.Figures;
 import io.millrace.client.QueueInspector;
 import io.millrace.client.Queues;
 import io.millrace.client.StartAt;
+import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -91,9 +92,6 @@ final class QueuePurgeCommand extends QueueChange {
         if (dead) {
             return dryRun ? queues.planPurgeDead(name, reason) : queues.purgeDead(name, reason);
         }
-        if (partition != null) {
-            return dryRun ? queues.planPurge(name, partition, place) : queues.purge(name, partition, place);
-        }
-        return dryRun ? queues.planPurge(name, place) : queues.purge(name, place);
+        return queues.purge(name, partition == null ? OptionalInt.empty() : OptionalInt.of(partition), place, dryRun);
     }
 }

@@ -8,8 +8,8 @@ import io.millrace.cli.output.Table;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.QueueRewind;
 import io.millrace.client.Queues;
-import io.millrace.client.StartAt;
 import java.util.List;
+import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -66,16 +66,10 @@ final class QueueRewindCommand extends ListingCommand {
         return ExitCode.OK;
     }
 
-    private List<QueueRewind> rewind(Queues queues, StartAt place) {
-        if (partition == null) {
-            return options.isDryRun() ? queues.planRewind(name, place) : queues.rewind(name, place);
-        }
-        return options.isDryRun() ? queues.planRewind(name, partition, place) : queues.rewind(name, partition, place);
-    }
-
     private List<QueueRewind> rewind(Queues queues) {
+        OptionalInt selected = partition == null ? OptionalInt.empty() : OptionalInt.of(partition);
         return options.apply(
-                place -> rewind(queues, place),
-                back -> options.isDryRun() ? queues.planRewind(name, back) : queues.rewind(name, back));
+                place -> queues.rewind(name, selected, place, options.isDryRun()),
+                back -> queues.rewind(name, back, options.isDryRun()));
     }
 }

@@ -51,7 +51,7 @@ class MirrorReportTest {
     @Test
     void escapesControlCharactersOfTheSource() {
         Mirrors.Promotion refused = new Mirrors.Promotion(
-                List.of(), List.of(new Mirrors.Blocker("orders", "group \033[2Ja has members")), List.of());
+                List.of(), List.of(new Mirrors.Blocker("orders", "group \033[2Ja has members")), List.of(), List.of());
         assertThat(MirrorReport.blockers(refused))
                 .singleElement()
                 .asString()
@@ -61,7 +61,8 @@ class MirrorReportTest {
 
     @Test
     void namesTheTopicsThatAFailoverHasLeftOut() {
-        Mirrors.Promotion failover = new Mirrors.Promotion(List.of(), List.of(), List.of("topic \033[2Jb is missing"));
+        Mirrors.Promotion failover =
+                new Mirrors.Promotion(List.of(), List.of(), List.of("topic \033[2Jb is missing"), List.of());
         assertThat(MirrorReport.warnings(failover.warnings()))
                 .singleElement()
                 .asString()

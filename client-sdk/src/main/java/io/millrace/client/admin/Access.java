@@ -94,19 +94,7 @@ public final class Access {
             boolean hasPassword,
             int tokens,
             String namespace,
-            boolean isDisabled) {
-        /** Creates an enabled user. */
-        public User(
-                String name,
-                Method method,
-                List<String> roles,
-                boolean isAdministrator,
-                boolean hasPassword,
-                int tokens,
-                String namespace) {
-            this(name, method, roles, isAdministrator, hasPassword, tokens, namespace, false);
-        }
-    }
+            boolean isDisabled) {}
 
     /** Describes a token. {@code isLogin} is true if {@link Access#login} created it. */
     public record Token(String id, String user, String name, boolean isLogin, Instant created, Instant expires) {}

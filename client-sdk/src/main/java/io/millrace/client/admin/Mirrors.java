@@ -64,10 +64,6 @@ public final class Mirrors {
             List<Blocker> blockers,
             List<String> warnings,
             List<MirrorComparison> comparisons) {
-        /** Creates a result without comparisons. */
-        public Promotion(List<MirrorTopic> promoted, List<Blocker> blockers, List<String> warnings) {
-            this(promoted, blockers, warnings, List.of());
-        }
 
         /** Whether all requested topics are writable. */
         public boolean isComplete() {

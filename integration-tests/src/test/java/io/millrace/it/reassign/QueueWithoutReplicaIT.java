@@ -21,6 +21,7 @@ import io.millrace.client.StartAt;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,7 +49,8 @@ class QueueWithoutReplicaIT {
             kill(client, 1, 3);
             assertThat(queues.dead(JOBS, 10)).hasSize(3);
             assertThat(queues.planPurgeDead(JOBS, "")).isEqualTo(3);
-            assertThat(queues.planRewind(JOBS, StartAt.start())).hasSize(2);
+            assertThat(queues.rewind(JOBS, OptionalInt.empty(), StartAt.start(), true))
+                    .hasSize(2);
             assertThat(queues.redrive(JOBS, new Queues.Redrive("", 2, false))).isEqualTo(2);
             assertThat(queues.describe(JOBS).partitions())
                     .extracting(QueueDescription.Partition::dead)

@@ -170,7 +170,17 @@ public record Definitions(
         if (!target.caller.hasAnyPermission()) {
             target.caller.reportRefusal(Operation.CREATE, Resource.namespace(target.caller.namespace()));
             String reason = "The user has no permissions. An administrator can grant them with 'millrace allow'.";
-            return new ImportReport(0, 0, 0, 0, 0, List.of(new ImportReport.Skipped("items", "", "all", reason, true)));
+            return new ImportReport(
+                    0,
+                    0,
+                    0,
+                    0,
+                    0,
+                    List.of(new ImportReport.Skipped("items", "", "all", reason, true)),
+                    0,
+                    0,
+                    0,
+                    List.of());
         }
         int permits = json.length > LARGE_BYTES ? 1 : 0;
         if (!largeImports.tryAcquire(permits)) {

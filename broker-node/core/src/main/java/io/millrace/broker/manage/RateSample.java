@@ -28,6 +28,7 @@ record RateSample(long nanos, int partitions, QueueStatistics values) {
                         new Rate(counts.redelivered(), 0),
                         new Rate(counts.acked(), 0),
                         0,
+                        0,
                         0));
     }
 
@@ -63,7 +64,8 @@ record RateSample(long nanos, int partitions, QueueStatistics values) {
                 rate.apply(values.redelivered(), other.values.redelivered()),
                 rate.apply(values.acked(), other.values.acked()),
                 values.dead(),
-                values.oldestMillis());
+                values.oldestMillis(),
+                values.heldMillis());
     }
 
     boolean isActive(long published) {
