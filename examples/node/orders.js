@@ -58,17 +58,18 @@ async function publish(topic, records) {
 
 /** All records of a topic, up to its present end. */
 async function* readAll(topic) {
-  for await (const message of reading.subscribe({ topic, stopAtEnd: true })) {
+  for await (const message of reading.read({ base: { topic }, to: { end: true } })) {
     yield* message.records;
   }
 }
 
 /** Reads for a group, up to the present end or until `handle` returns false, and commits what was handled. */
 async function read(topic, group, handle) {
-  const stream = reading.subscribe({ topic, group, stopAtEnd: true });
+  const stream = reading.read({ base: { topic, group }, to: { end: true } });
   stream.on('error', () => {}); // The loop below throws it; a stream that is cancelled has one more.
   try {
     for await (const message of stream) {
+      if (message.positions.length === 0) continue; // The first response and the heartbeats have nothing to commit.
       const goOn = handle(message.records);
       const { results } = await call(positions, 'commit', { group, parts: message.positions });
       const failed = results.find((result) => result.error);

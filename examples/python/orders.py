@@ -73,16 +73,18 @@ class Publisher:
 
 def read_all(topic: str) -> Iterator:
     """All records of a topic, up to its present end."""
-    request = fetch_pb2.SubscribeRequest(topic=topic, stop_at_end=True)
-    for message in reading.Subscribe(request):
+    request = fetch_pb2.ReadRequest(base={"topic": topic}, to={"end": True})
+    for message in reading.Read(request):
         yield from message.records
 
 
 def read(topic: str, group: str, handle: Callable[[list], bool]) -> None:
     """Reads for a group, up to the present end or until `handle` returns False, and commits what was handled."""
-    request = fetch_pb2.SubscribeRequest(topic=topic, group=group, stop_at_end=True)
-    stream = reading.Subscribe(request)
+    request = fetch_pb2.ReadRequest(base={"topic": topic, "group": group}, to={"end": True})
+    stream = reading.Read(request)
     for message in stream:
+        if not message.positions:  # The first response and the heartbeats have nothing to commit.
+            continue
         go_on = handle(message.records)
         commit = group_pb2.CommitRequest(group=group, parts=message.positions)
         for result in positions.Commit(commit, timeout=30).results:
