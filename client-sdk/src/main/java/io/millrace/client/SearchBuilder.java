@@ -53,7 +53,7 @@ public final class SearchBuilder {
         return this;
     }
 
-    /** Requires a literal text in the key, the value or a header value. Only the case of ASCII letters can be ignored. */
+    /** Requires a literal text in the key, the value or a header value. */
     public SearchBuilder text(String text, boolean ignoreCase) {
         request.setText(text).setIgnoreCase(ignoreCase);
         return this;

@@ -1,5 +1,7 @@
 package io.millrace.broker;
 
+import com.google.common.collect.Lists;
+import com.google.common.collect.ImmutableList;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -189,7 +191,7 @@ final class SearchTest {
     }
 
     @Test
-    void newestFirstMergesPartitionsAndResumesWithExactCounts() {
+    void bothOrdersMergePartitionsAndResumeWithExactCounts() {
         Random random = new Random(1);
         long base = System.currentTimeMillis() - 10_000;
         List<ProducerRecord> records = new ArrayList<>();
@@ -218,6 +220,23 @@ final class SearchTest {
                 search.ranges(end.remaining());
             } while (end.state() != State.COMPLETE);
             assertThat(found).isEqualTo(expected);
+            assertThat(unparsed).isEqualTo(500);
+        }
+        for (var limits : List.of(
+                SearchRequest.newBuilder().setLimit(2_000),
+                SearchRequest.newBuilder().setLimit(171),
+                SearchRequest.newBuilder().setLimit(2_000).setMaxBytes(100_000))) {
+            limits.setTopic(topic).setOldestFirst(true).addFieldsBuilder().setPath("0");
+            List<Long> found = new ArrayList<>();
+            long unparsed = 0;
+            do {
+                var responses = ImmutableList.copyOf(broker.fetch().search(limits.build()));
+                responses.forEach(some -> some.getRecordsList().forEach(one -> found.add(one.getTimestampMillis())));
+                var last = responses.get(responses.size() - 1);
+                unparsed += last.getUnparsed().getCount();
+                limits.clearRanges().addAllRanges(last.getRemainingList());
+            } while (limits.getRangesCount() > 0);
+            assertThat(found).isEqualTo(Lists.reverse(expected));
             assertThat(unparsed).isEqualTo(500);
         }
     }

@@ -78,7 +78,7 @@ public final class SearchCommand extends ClientCommand {
 
     @Option(
             names = {"-i", "--ignore-case"},
-            description = "Ignore the case of ASCII letters in --text.")
+            description = "Ignore the case of the letters in --text.")
     private boolean ignoresCase;
 
     @Option(

@@ -20,20 +20,30 @@ public final class TextPattern {
     private final byte[] pattern;
     private final boolean ignoresCase;
 
+    /** Whether the case of letters beyond ASCII matters. Only then are the bytes decoded, which is slower. */
+    private final boolean foldsUnicode;
+
     /** For each prefix of the pattern, the length of its longest proper suffix that is a prefix too. */
     private final int[] fallback;
 
-    /**
-     * @param text not empty
-     * @param ignoresCase of ASCII letters
-     */
+    /** @param text not empty */
     public TextPattern(String text, boolean ignoresCase) {
-        this.pattern = (ignoresCase ? Ascii.toLowerCase(text) : text).getBytes(UTF_8);
+        this.foldsUnicode = ignoresCase
+                && text.codePoints()
+                        .anyMatch(c -> c > Ascii.MAX && (Character.toUpperCase(c) != c || Character.toLowerCase(c) != c));
+        this.pattern = (ignoresCase ? folded(text) : text).getBytes(UTF_8);
         this.ignoresCase = ignoresCase;
         this.fallback = new int[pattern.length];
         for (int i = 1; i < pattern.length; i++) {
             fallback[i] = advance(fallback[i - 1], pattern[i]);
         }
+    }
+
+    /** Converts each character by itself, so that the result does not depend on its neighbors. */
+    private static String folded(String text) {
+        StringBuilder folded = new StringBuilder(text.length());
+        text.codePoints().forEach(c -> folded.appendCodePoint(Character.toLowerCase(Character.toUpperCase(c))));
+        return folded.toString();
     }
 
     private int advance(int matched, int next) {
@@ -86,7 +96,7 @@ public final class TextPattern {
 
     private boolean occursLiterally(byte[] bytes) {
         int matched = 0;
-        for (byte next : bytes) {
+        for (byte next : foldsUnicode ? folded(new String(bytes, UTF_8)).getBytes(UTF_8) : bytes) {
             matched = advance(matched, ignoresCase && next >= 'A' && next <= 'Z' ? next + ('a' - 'A') : next);
             if (matched == pattern.length) {
                 return true;

@@ -1,5 +1,6 @@
 package io.millrace.broker.rpc.admin;
 
+import com.google.common.base.Ascii;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.v1.ListTopicsRequest;
 import java.util.ArrayList;
@@ -29,11 +30,12 @@ record TopicPage(List<Topic> topics, int total, boolean hasMore, long bytes) {
         long most = request.getLimit() <= 0 ? Long.MAX_VALUE : request.getLimit();
         long mostInPage = isPaged ? Math.min(MAX_TOPICS, request.getPageSize()) : Long.MAX_VALUE;
         List<Topic> page = new ArrayList<>();
+        String wanted = Ascii.toLowerCase(request.getContains());
         long partitions = 0;
         int total = 0;
         boolean hasMore = false;
         for (Topic topic : byName) {
-            if (topic.state() != Topic.State.LIVE || !topic.name().contains(request.getContains())) {
+            if (topic.state() != Topic.State.LIVE || !Ascii.toLowerCase(topic.name()).contains(wanted)) {
                 continue;
             }
             total++;

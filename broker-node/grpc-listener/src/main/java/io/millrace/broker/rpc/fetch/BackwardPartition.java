@@ -1,32 +1,20 @@
 package io.millrace.broker.rpc.fetch;
 
 import com.google.common.math.LongMath;
-import io.millrace.management.wire.StoredMessages;
 import io.millrace.v1.PartitionRange;
 import io.millrace.v1.SubscribedRecord;
 import java.util.ArrayDeque;
 import java.util.function.LongConsumer;
 
-/**
- * Scans one partition from its end. A log can only be read forwards, so it reads windows of offsets, and keeps the
- * newest matches of the last one. Matches that exceed its memory are dropped, and found again in the next window. Used by
- * one thread at a time.
- */
-final class BackwardPartition {
-    private static final int FIRST_WINDOW_OFFSETS = 16;
-
-    /** Windows grow until their records have this size. */
-    private static final int WINDOW_BYTES = 2 << 20;
-
-    /** The approximate heap size of a record or header without its content. */
-    private static final int OBJECT_BYTES = 128;
-
+/** Scans one partition from its end. A log can only be read forwards, so it keeps the newest matches of each window. */
+final class BackwardPartition implements MergedPartition {
     private final int number;
     private final long start;
     private final long maxBytes;
     private final LongConsumer onResize;
     private final ArrayDeque<Match> matches = new ArrayDeque<>();
     private long heldBytes;
+    private long unparsed;
 
     /** All matches from this offset on were returned. */
     private long end;
@@ -49,16 +37,6 @@ final class BackwardPartition {
 
     private long abandonedRecords;
 
-    /** A match, with the number of unparsed records between it and the previous match or the start of the window. */
-    record Match(SubscribedRecord record, long unparsedBefore) {
-        long bytes() {
-            int objects = 1 + record.getHeadersCount();
-            return record.getSerializedSize()
-                    + (long) OBJECT_BYTES * objects
-                    + (long) StoredMessages.PROPERTY_WEIGHT * record.getAmqp().getSerializedSize();
-        }
-    }
-
     /** @param onResize receives each change of the size of the kept matches */
     BackwardPartition(SubscribedPartition range, long maxBytes, LongConsumer onResize) {
         this.number = range.number();
@@ -69,15 +47,18 @@ final class BackwardPartition {
         this.onResize = onResize;
     }
 
-    int number() {
+    @Override
+    public int number() {
         return number;
     }
 
-    long remainingOffsets() {
+    @Override
+    public long remainingOffsets() {
         return end - start;
     }
 
-    PartitionRange remaining() {
+    @Override
+    public PartitionRange remaining() {
         return PartitionRange.newBuilder()
                 .setPartition(number)
                 .setFrom(start)
@@ -85,17 +66,23 @@ final class BackwardPartition {
                 .build();
     }
 
-    boolean hasMatch() {
+    @Override
+    public long unparsed() {
+        return unparsed;
+    }
+
+    @Override
+    public boolean hasMatch() {
         return !matches.isEmpty();
     }
 
-    /** Returns the timestamp of the next match, or the latest that it is expected to have. */
-    long nextMillis() {
+    @Override
+    public long nextMillis() {
         return hasMatch() ? matches.getLast().record().getTimestampMillis() : unreadMillis;
     }
 
-    /** Returns the offsets to read next. The matches of the previous window must have been taken. */
-    SubscribedPartition openWindow() {
+    @Override
+    public SubscribedPartition openWindow() {
         if (abandonedOffset < end) {
             windowOffsets = Math.min(windowOffsets, Math.max(abandonedRecords, (end - abandonedOffset) / 2));
         }
@@ -107,8 +94,8 @@ final class BackwardPartition {
         return new SubscribedPartition(number, 0, unreadEnd, end);
     }
 
-    /** Notes a record of the window, whether it matches or not. */
-    void scanned(long timestampMillis, int bytes) {
+    @Override
+    public void scanned(long timestampMillis, int bytes) {
         if (windowBytes == 0) {
             unreadMillis = timestampMillis;
         }
@@ -116,14 +103,15 @@ final class BackwardPartition {
         windowRecords++;
     }
 
-    void add(Match match) {
+    @Override
+    public void add(Match match) {
         matches.add(match);
         resize(match.bytes());
         trim(1);
     }
 
-    /** Drops the oldest matches until the others fit into the memory, or only a minimum number is left. */
-    void trim(int minMatches) {
+    @Override
+    public void trim(int minMatches) {
         while (heldBytes > maxBytes && matches.size() > minMatches) {
             Match dropped = matches.removeFirst();
             resize(-dropped.bytes());
@@ -132,18 +120,13 @@ final class BackwardPartition {
         }
     }
 
-    /**
-     * Returns whether the window reaches much too far back. Windows grow in a gap of offsets, so the one that passes it
-     * can contain the whole log.
-     *
-     * @param next the offset up to which the window was read
-     */
-    boolean isWindowTooLarge(long next) {
+    @Override
+    public boolean isWindowTooLarge(long next) {
         return windowBytes > 4 * WINDOW_BYTES && end - next > 4 * windowRecords;
     }
 
     /** Drops the matches of the window. The next windows bisect the offsets that it has not read. */
-    void abandonWindow(long next) {
+    private void abandonWindow(long next) {
         matches.clear();
         resize(-heldBytes);
         unreadEnd = end;
@@ -152,7 +135,13 @@ final class BackwardPartition {
         abandonedRecords = windowRecords;
     }
 
-    void closeWindow() {
+    @Override
+    public void closeWindow(long next, long unparsedAfter) {
+        if (next < end) {
+            abandonWindow(next);
+            return;
+        }
+        unparsed += unparsedAfter;
         long keptOffsets = end - unreadEnd;
         if (keptOffsets < windowOffsets) {
             windowOffsets = keptOffsets;
@@ -164,11 +153,13 @@ final class BackwardPartition {
         skipToMatch();
     }
 
-    Match takeMatch() {
+    @Override
+    public SubscribedRecord takeMatch() {
         Match match = matches.removeLast();
         resize(-match.bytes());
         skipToMatch();
-        return match;
+        unparsed += match.unparsedBefore();
+        return match.record();
     }
 
     private void resize(long change) {

@@ -1,5 +1,6 @@
 package io.millrace.broker.rpc.fetch;
 
+import com.google.common.primitives.Booleans;
 import io.millrace.broker.buffer.ConnectionBuffers;
 import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.management.wire.SearchLimits;
@@ -61,9 +62,10 @@ final class RecordSearch implements StreamedRead<SearchResponse> {
                     plan.topic().resource(),
                     "Search limits must not be negative, and the time limit must not exceed 10 minutes.");
         }
-        if (request.getNewestFirst() && request.getFollow()) {
+        if (Booleans.countTrue(request.getFollow(), request.getNewestFirst(), request.getOldestFirst()) > 1) {
             throw Faults.invalid(
-                    plan.topic().resource(), "A search cannot both follow new records and return the newest first.");
+                    plan.topic().resource(),
+                    "A search can do only one of these: follow new records, return the newest first, or return the oldest first.");
         }
         SearchSelection selection = new SearchSelection(request, decoder);
         SearchLimits limits = SearchLimits.of(request);
@@ -71,8 +73,8 @@ final class RecordSearch implements StreamedRead<SearchResponse> {
         this.deadlines = deadlines;
         this.request = request;
         this.decoder = decoder;
-        this.scan = request.getNewestFirst()
-                ? new BackwardScan(plan, selection, limits.matches(), memory)
+        this.scan = request.getNewestFirst() || request.getOldestFirst()
+                ? new MergedScan(plan, request.getNewestFirst(), selection, limits.matches(), memory)
                 : new ForwardScan(plan, selection, limits.matches());
         this.maxBytes = limits.bytes();
         this.progressDueNanos = deadlines.nanos().getAsLong();

@@ -31,18 +31,14 @@ final class BackwardPartitionTest {
                     continue;
                 }
                 partition.scanned(next, RECORD_BYTES);
-                partition.add(new BackwardPartition.Match(
+                partition.add(new MergedPartition.Match(
                         SubscribedRecord.newBuilder().setOffset(next++).build(), 0));
                 bytes += RECORD_BYTES;
                 assertThat(bytes).isLessThan(300 << 20);
             }
-            if (next < window.end()) {
-                partition.abandonWindow(next);
-            } else {
-                partition.closeWindow();
-            }
+            partition.closeWindow(next, 0);
             while (partition.hasMatch()) {
-                found.add(partition.takeMatch().record().getOffset());
+                found.add(partition.takeMatch().getOffset());
             }
         }
 

@@ -1,5 +1,6 @@
 package io.millrace.broker.rpc.fetch;
 
+import java.util.function.LongConsumer;
 import io.millrace.broker.buffer.ConnectionBuffers;
 import io.millrace.error.ErrorCode;
 import io.millrace.protocol.Faults;
@@ -19,11 +20,11 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Returns the newest matches first. It always continues with the partition whose next match can have the latest
- * timestamp, and either returns that match or reads another window. The order across partitions is exact if the
- * timestamps of each partition increase.
+ * Returns the newest or the oldest matches first. It always continues with the partition whose next match can come first, and
+ * either returns that match or reads another window. The order across partitions is exact if the timestamps of each partition
+ * increase.
  */
-final class BackwardScan implements SearchScan, RecordMessages.Selection {
+final class MergedScan implements SearchScan, RecordMessages.Selection {
     /** The partitions share this memory for their matches. The one that was read last may exceed it by one match. */
     private static final int HELD_BYTES = 1 << 20;
 
@@ -35,32 +36,34 @@ final class BackwardScan implements SearchScan, RecordMessages.Selection {
     private final SearchSelection selection;
     private final RecordMessages messages;
     private final ConnectionBuffers.Hold memory;
-    private final List<BackwardPartition> partitions;
+    private final List<MergedPartition> partitions;
 
     /** The unfinished partitions, except that of the open window. */
-    private final PriorityQueue<BackwardPartition> waiting =
-            new PriorityQueue<>(Comparator.comparingLong(BackwardPartition::nextMillis)
-                    .reversed()
-                    .thenComparingInt(BackwardPartition::number));
+    private final PriorityQueue<MergedPartition> waiting;
 
     /** The selection's count of unparsed records at each match of the message that is being built, by offset. */
     private final Map<Long, Long> unparsedAtMatch = new HashMap<>();
 
-    private @Nullable BackwardPartition lastRead;
+    private @Nullable MergedPartition lastRead;
     private @Nullable SubscribedPartition window;
     private long unparsedAtLastMatch;
-    private long unparsedCount;
     private long matchesLeft;
     private long heldBytes;
 
-    BackwardScan(SearchPlan plan, SearchSelection selection, long limit, ConnectionBuffers.Hold memory) {
+    MergedScan(SearchPlan plan, boolean isNewestFirst, SearchSelection selection, long limit, ConnectionBuffers.Hold memory) {
         this.selection = selection;
         this.memory = memory;
         this.matchesLeft = limit;
+        long maxBytes = HELD_BYTES / Math.max(1, plan.partitions().size());
+        LongConsumer onResize = change -> heldBytes += change;
         this.partitions = plan.partitions().stream()
-                .map(range -> new BackwardPartition(
-                        range, HELD_BYTES / plan.partitions().size(), change -> heldBytes += change))
+                .<MergedPartition>map(range -> isNewestFirst
+                        ? new BackwardPartition(range, maxBytes, onResize)
+                        : new ForwardPartition(range, maxBytes, onResize))
                 .toList();
+        Comparator<MergedPartition> byTime = Comparator.comparingLong(MergedPartition::nextMillis);
+        this.waiting = new PriorityQueue<>(
+                (isNewestFirst ? byTime.reversed() : byTime).thenComparingInt(MergedPartition::number));
         this.messages = new RecordMessages(plan.topic().name(), this, Long.MAX_VALUE);
         waiting.addAll(partitions);
     }
@@ -103,7 +106,7 @@ final class BackwardScan implements SearchScan, RecordMessages.Selection {
         if (window != null) {
             scan(Objects.requireNonNull(lastRead), window, mayHold);
         }
-        List<SubscribedRecord> found = window == null ? takeNewest() : List.of();
+        List<SubscribedRecord> found = window == null ? takeNext() : List.of();
         memory.progress();
         if (!memory.tryResize(heldBytes)) {
             throw Faults.failed(
@@ -112,25 +115,19 @@ final class BackwardScan implements SearchScan, RecordMessages.Selection {
         return found;
     }
 
-    private void scan(BackwardPartition partition, SubscribedPartition offsets, LongPredicate mayHold) {
+    private void scan(MergedPartition partition, SubscribedPartition offsets, LongPredicate mayHold) {
         for (SubscribeResponse found = messages.next(mayHold); found != null; found = messages.next(mayHold)) {
             for (SubscribedRecord record : found.getRecordsList()) {
                 long total = Objects.requireNonNull(unparsedAtMatch.remove(record.getOffset()));
-                partition.add(new BackwardPartition.Match(record, unparsedSinceLastMatch(total)));
+                partition.add(new MergedPartition.Match(record, unparsedSinceLastMatch(total)));
             }
         }
-        if (offsets.isDone()) {
+        boolean isBetweenReads = !messages.hasBatches() && messages.missingBytes() == 0;
+        if (offsets.isDone() || (isBetweenReads && partition.isWindowTooLarge(offsets.next()))) {
             window = null;
-            partition.closeWindow();
-            unparsedCount += unparsedSinceLastMatch(selection.unparsed().getCount());
-            enqueue(partition);
-        } else if (!messages.hasBatches()
-                && messages.missingBytes() == 0
-                && partition.isWindowTooLarge(offsets.next())) {
-            window = null;
-            partition.abandonWindow(offsets.next());
+            partition.closeWindow(
+                    offsets.next(), unparsedSinceLastMatch(selection.unparsed().getCount()));
             offsets.stop();
-            var unused = unparsedSinceLastMatch(selection.unparsed().getCount());
             enqueue(partition);
         }
     }
@@ -141,25 +138,24 @@ final class BackwardScan implements SearchScan, RecordMessages.Selection {
         return count;
     }
 
-    private List<SubscribedRecord> takeNewest() {
+    private List<SubscribedRecord> takeNext() {
         List<SubscribedRecord> found = new ArrayList<>();
         long bytes = 0;
         while (!isFull()
                 && bytes < RecordMessages.MESSAGE_BYTES
                 && !waiting.isEmpty()
                 && waiting.element().hasMatch()) {
-            BackwardPartition partition = waiting.remove();
-            BackwardPartition.Match match = partition.takeMatch();
-            found.add(match.record());
-            bytes += match.bytes();
-            unparsedCount += match.unparsedBefore();
+            MergedPartition partition = waiting.remove();
+            SubscribedRecord match = partition.takeMatch();
+            found.add(match);
+            bytes += new MergedPartition.Match(match, 0).bytes();
             matchesLeft--;
             enqueue(partition);
         }
         return found;
     }
 
-    private void enqueue(BackwardPartition partition) {
+    private void enqueue(MergedPartition partition) {
         if (partition.remainingOffsets() > 0) {
             waiting.add(partition);
         }
@@ -179,19 +175,19 @@ final class BackwardScan implements SearchScan, RecordMessages.Selection {
     public List<PartitionRange> remaining() {
         return partitions.stream()
                 .filter(one -> one.remainingOffsets() > 0)
-                .map(BackwardPartition::remaining)
+                .map(MergedPartition::remaining)
                 .toList();
     }
 
     @Override
     public long position() {
         return -partitions.stream()
-                .mapToLong(BackwardPartition::remainingOffsets)
+                .mapToLong(MergedPartition::remainingOffsets)
                 .sum();
     }
 
     @Override
     public UnparsedRecords unparsed() {
-        return selection.unparsed().toBuilder().setCount(unparsedCount).build();
+        return selection.unparsed().toBuilder().setCount(partitions.stream().mapToLong(MergedPartition::unparsed).sum()).build();
     }
 }
