@@ -1,5 +1,8 @@
 package io.millrace.client;
 
+import io.millrace.v1.PlanDeletionRequest;
+import io.millrace.client.admin.DeletionPlan;
+import static io.millrace.v1.AdminServiceGrpc.getPlanDeletionMethod;
 import static io.millrace.v1.AdminServiceGrpc.getAddPartitionsMethod;
 import static io.millrace.v1.AdminServiceGrpc.getAlterTopicConfigMethod;
 import static io.millrace.v1.AdminServiceGrpc.getCreateTopicMethod;
@@ -138,6 +141,12 @@ public final class Admin extends ClusterAdmin {
         cluster.forget(name);
     }
 
+    /** Returns what {@link #deleteTopic} would delete, without changing anything. */
+    public DeletionPlan planDeleteTopic(String name) {
+        return plan(PlanDeletionRequest.newBuilder()
+                .setDelete(DeleteTopicRequest.newBuilder().setName(name)));
+    }
+
     /**
      * Changes a topic's configuration.
      *
@@ -145,13 +154,22 @@ public final class Admin extends ClusterAdmin {
      * @param reset the keys to reset to their defaults
      */
     public TopicDescription alterTopicConfig(String name, Map<String, String> set, Collection<String> reset) {
-        AlterTopicConfigRequest request = AlterTopicConfigRequest.newBuilder()
+        return Wire.topic(brokers.call(Unary.of(getAlterTopicConfigMethod()), alterRequest(name, set, reset))
+                .getTopic());
+    }
+
+    /** Returns the records that {@link #alterTopicConfig} would let expire at once, without changing anything. */
+    public DeletionPlan planAlterTopicConfig(String name, Map<String, String> set, Collection<String> reset) {
+        return plan(PlanDeletionRequest.newBuilder().setAlter(alterRequest(name, set, reset)));
+    }
+
+    private static AlterTopicConfigRequest alterRequest(
+            String name, Map<String, String> set, Collection<String> reset) {
+        return AlterTopicConfigRequest.newBuilder()
                 .setName(name)
                 .putAllSet(set)
                 .addAllReset(reset)
                 .build();
-        return Wire.topic(
-                brokers.call(Unary.of(getAlterTopicConfigMethod()), request).getTopic());
     }
 
     /**
@@ -185,14 +203,33 @@ public final class Admin extends ClusterAdmin {
      * @throws OffsetOutOfRangeException if an offset is above the log end
      */
     public SortedMap<Integer, Long> trimTopic(String name, Map<Integer, Long> starts) {
-        TrimTopicRequest.Builder request = TrimTopicRequest.newBuilder().setName(name);
-        starts.forEach((partition, start) ->
-                request.addPartitionsBuilder().setPartition(partition).setLogStart(start));
         SortedMap<Integer, Long> begun = new TreeMap<>();
-        brokers.call(Unary.of(getTrimTopicMethod()), request.build())
+        brokers.call(Unary.of(getTrimTopicMethod()), trimRequest(name, starts))
                 .getPartitionsList()
                 .forEach(one -> begun.put(one.getPartition(), one.getLogStart()));
         return begun;
+    }
+
+    /** Returns what {@link #trimTopic} would delete, without changing anything. */
+    public DeletionPlan planTrimTopic(String name, Map<Integer, Long> starts) {
+        return plan(PlanDeletionRequest.newBuilder().setTrim(trimRequest(name, starts)));
+    }
+
+    private static TrimTopicRequest trimRequest(String name, Map<Integer, Long> starts) {
+        TrimTopicRequest.Builder request = TrimTopicRequest.newBuilder().setName(name);
+        starts.forEach((partition, start) ->
+                request.addPartitionsBuilder().setPartition(partition).setLogStart(start));
+        return request.build();
+    }
+
+    private DeletionPlan plan(PlanDeletionRequest.Builder request) {
+        var plan = brokers.call(Unary.of(getPlanDeletionMethod()), request.build());
+        return new DeletionPlan(
+                plan.getRecords(),
+                plan.getCompactedRecords(),
+                plan.getGroupsList(),
+                plan.getQueuesList(),
+                plan.getHasUnnamed());
     }
 
     /**

@@ -102,6 +102,7 @@ final class RightsTest {
         all.put("AddPartitions", "{name: 'NAME', count: 9}");
         all.put("SetTopicReadOnly", "{name: 'NAME', read_only: true}");
         all.put("TrimTopic", "{name: 'NAME', partitions: [{partition: 0, log_start: 1}]}");
+        all.put("PlanDeletion", "{delete: {name: 'NAME'}}");
         all.put("VerifyReplicas", "{topic: 'NAME'}");
         all.put("EraseRecords", "{topic: 'NAME', key: 'AA=='}");
         all.put("SetReplication", "{replication: 3}");

@@ -281,6 +281,7 @@ class LiveCommandsTest {
                         "PARTITION  OLD START  PLANNED START",
                         "        0          0              2",
                         "        1          0              1");
+        assertThat(fake.err()).contains("this deletes up to 3 records of topic " + orders);
         fake.out.reset();
         assertThat(run(fake.plain(), "topic", "trim", orders, "--before", "offset:1", "--yes"))
                 .isEqualTo(ExitCode.USAGE.number());

@@ -1,5 +1,7 @@
 package io.millrace.cli.topic;
 
+import java.util.stream.Stream;
+import java.util.regex.Pattern;
 import io.millrace.cli.command.ClientCommand;
 import io.millrace.cli.command.Confirmation;
 import io.millrace.cli.command.ExitCode;
@@ -9,7 +11,6 @@ import io.millrace.client.MillraceClient;
 import io.millrace.client.TopicDescription;
 import io.millrace.client.admin.Balancing;
 import java.io.IOException;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -34,6 +35,9 @@ import picocli.CommandLine.Parameters;
             "  millrace topic alter --all --balance on"
         })
 final class TopicAlterCommand extends ClientCommand {
+    /** Other settings need no confirmation, even from a broker that has no dry run. */
+    private static final Pattern DELETING_SETTINGS = Pattern.compile("^(retention|retain|cleanup)\\.");
+
     @Parameters(arity = "0..1", paramLabel = "TOPIC", description = "Topic name.")
     private String name = "";
 
@@ -129,20 +133,15 @@ final class TopicAlterCommand extends ClientCommand {
     }
 
     private boolean isConfirmed(MillraceClient client) throws IOException {
-        if (set.isEmpty() && reset.isEmpty()) {
+        if (Stream.concat(set.keySet().stream(), reset.stream()).noneMatch(DELETING_SETTINGS.asPredicate())) {
             return true;
         }
-        Optional<String> setting = new RetentionChange(
-                        client.admin().describeTopic(name),
-                        set,
-                        reset,
-                        InstantSource.system().instant())
-                .deletingSetting();
-        if (setting.isEmpty()) {
+        Optional<String> warning =
+                DeletionWarning.of(name, () -> client.admin().planAlterTopicConfig(name, set, reset));
+        if (warning.isEmpty()) {
             return true;
         }
-        printError(
-                "warning: after this change, " + setting.get() + " may delete records that topic " + name + " has now");
+        printError(warning.get());
         Confirmation.requireTerminal(terminal, "change the settings");
         return Confirmation.isTyped(terminal, "Type the topic name to continue", name);
     }

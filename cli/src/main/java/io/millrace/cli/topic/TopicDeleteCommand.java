@@ -36,12 +36,8 @@ final class TopicDeleteCommand extends ClientCommand {
     protected ExitCode run(MillraceClient client) throws IOException {
         Admin admin = client.admin();
         if (!yes) {
-            long records = admin.describeTopic(name).partitions().stream()
-                    .mapToLong(PartitionDescription::records)
-                    .sum();
-            String prompt = "Topic " + name + " contains " + Figures.count(records, "record")
-                    + ". Type the topic name to delete it permanently";
-            if (!Confirmation.isTyped(terminal, prompt, name)) {
+            DeletionWarning.of(name, () -> admin.planDeleteTopic(name)).ifPresent(this::printError);
+            if (!Confirmation.isTyped(terminal, "Type the topic name to delete it permanently", name)) {
                 printError("Nothing was deleted.");
                 return ExitCode.FAILURE;
             }

@@ -89,6 +89,9 @@ final class TopicTrimCommand extends ListingCommand {
                 "--before offset:N requires --partitions, because offsets are specific to a partition, and the topic has "
                         + held.size());
         Map<Integer, Long> starts = starts(admin, partitions.isEmpty() ? List.copyOf(held.keySet()) : partitions);
+        if (dryRun) {
+            DeletionWarning.of(name, () -> admin.planTrimTopic(name, starts)).ifPresent(this::printError);
+        }
         Map<Integer, Long> begun = dryRun ? starts : admin.trimTopic(name, starts);
         List<TrimmedPartition> trimmed = new ArrayList<>();
         begun.forEach((partition, start) -> {

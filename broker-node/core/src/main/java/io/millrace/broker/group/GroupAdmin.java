@@ -1,5 +1,8 @@
 package io.millrace.broker.group;
 
+import io.millrace.replication.state.row.OffsetGaps;
+import java.util.function.IntToLongFunction;
+import java.util.TreeMap;
 import com.google.common.collect.Lists;
 import io.millrace.broker.access.Audit;
 import io.millrace.broker.access.Caller;
@@ -72,8 +75,28 @@ public record GroupAdmin(
         }
     }
 
+    /** Where a reset leads. {@code values}: the offset or time, by partition number. */
+    private record Target(Subscription.Start start, IntToLongFunction values, boolean onlyBack, String description) {
+        PositionOrder order(PartitionId partition, PositionOrder.Kind kind) {
+            return new PositionOrder(partition, start, values.applyAsLong(partition.number()), kind);
+        }
+    }
+
     /** The result of resetting a position, or in a dry run the expected one. */
     public record Reset(String topic, PositionStanding standing) {
+        /** Returns the maximum number of stored records that the group skips; negative if it reads them again. */
+        public long skippedRecords() {
+            long next = Math.max(standing.logStart(), Math.min(standing.logEnd(), standing.before()));
+            return standing.position() == standing.before() ? 0 : OffsetGaps.written(standing.position() - next);
+        }
+
+        /** In a dry run, whether records after the new position were finished out of order. A reset forgets that. */
+        public boolean repeatsFinished() {
+            return standing.fault() == null
+                    && Progress.parse(standing.before(), standing.commit().metadata()).end()
+                            > Math.max(standing.before(), standing.position());
+        }
+
         private Audit.Result audited() {
             return Audit.Result.of(topic + "/" + standing.partition().number(), standing.fault());
         }
@@ -94,26 +117,37 @@ public record GroupAdmin(
             boolean onlyBack,
             boolean dryRun,
             long deadlineNanos) {
+        Target target = new Target(start, number -> value, onlyBack, start + " " + value);
+        return resetAudited(caller, name, selection, target, dryRun, deadlineNanos);
+    }
+
+    /** As {@link #reset}, with an offset for each of some partitions of a topic. */
+    public List<Reset> resetToOffsets(
+            Caller caller, String name, String topic, Map<Integer, Long> offsets, boolean dryRun, long deadlineNanos) {
+        Target target = new Target(
+                Subscription.Start.AT_OFFSET,
+                number -> Objects.requireNonNull(offsets.get(number)),
+                false,
+                "offsets " + new TreeMap<>(offsets));
+        return resetAudited(
+                caller, name, new Selection(topic, List.copyOf(offsets.keySet())), target, dryRun, deadlineNanos);
+    }
+
+    private List<Reset> resetAudited(
+            Caller caller, String name, Selection selection, Target target, boolean dryRun, long deadlineNanos) {
         if (dryRun) {
             caller.check(Operation.READ, Resource.group(name));
-            return resetSelected(caller, name, selection, start, value, onlyBack, true, deadlineNanos);
+            return resetSelected(caller, name, selection, target, true, deadlineNanos);
         }
         return caller.change(Operation.READ, Resource.group(name))
-                .with("reset " + selection + " to " + start + " " + value)
+                .with("reset " + selection + " to " + target.description())
                 .getItems(
-                        () -> resetSelected(caller, name, selection, start, value, onlyBack, false, deadlineNanos),
+                        () -> resetSelected(caller, name, selection, target, false, deadlineNanos),
                         results -> Audit.Result.joined(results.stream().map(Reset::audited)));
     }
 
     private List<Reset> resetSelected(
-            Caller caller,
-            String name,
-            Selection selection,
-            Subscription.Start start,
-            long value,
-            boolean onlyBack,
-            boolean dryRun,
-            long deadlineNanos) {
+            Caller caller, String name, Selection selection, Target target, boolean dryRun, long deadlineNanos) {
         HomeGroup known = groups.get(caller.qualify(name));
         if (ShareGroups.isShare(classic.members(known, deadlineNanos))) {
             throw Faults.invalid(
@@ -129,17 +163,17 @@ public record GroupAdmin(
                 selected.add(partition);
             }
         }
-        if (start == Subscription.Start.AT_OFFSET && selection.numbers().isEmpty() && selected.size() > 1) {
+        if (target.start() == Subscription.Start.AT_OFFSET && selection.numbers().isEmpty() && selected.size() > 1) {
             throw Faults.offsetWithoutPartition(known.resource(), selected.size());
         }
         Map<PartitionId, PositionStanding> results = new HashMap<>();
         Map<PartitionId, PositionOrder> orders = new HashMap<>();
-        selected.forEach(id -> orders.put(id, new PositionOrder(id, start, value, PositionOrder.Kind.RESET)));
-        if (dryRun || onlyBack) {
+        selected.forEach(id -> orders.put(id, target.order(id, PositionOrder.Kind.RESET)));
+        if (dryRun || target.onlyBack()) {
             List<PositionOrder> plans =
-                    Lists.transform(selected, id -> new PositionOrder(id, start, value, PositionOrder.Kind.PLAN_RESET));
+                    Lists.transform(selected, id -> target.order(id, PositionOrder.Kind.PLAN_RESET));
             for (PositionStanding one : positions.carryOut(known.id(), plans, deadlineNanos)) {
-                boolean stays = onlyBack && one.position() >= one.before();
+                boolean stays = target.onlyBack() && one.position() >= one.before();
                 results.put(one.partition(), stays ? staying(known, one) : one);
                 if (stays) {
                     orders.compute(one.partition(), (id, order) -> inPlace(known, one));

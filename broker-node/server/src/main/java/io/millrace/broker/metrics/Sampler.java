@@ -223,6 +223,9 @@ public final class Sampler {
         for (TopicSizes.Size size : topicSizes) {
             figures.put(new Name("topic.records", size.topic()), (double) size.records());
             figures.put(new Name("topic.bytes", size.topic()), (double) size.bytes());
+            if (size.marked() > 0) {
+                figures.put(new Name("topic.marked.partitions", size.topic()), (double) size.marked());
+            }
         }
         figures.put(
                 of("records.per.second"),

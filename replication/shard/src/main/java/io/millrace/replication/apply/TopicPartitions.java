@@ -35,7 +35,7 @@ final class TopicPartitions {
 
     TopicPartitions(UUID topic) {
         this.topic = topic;
-        this.status = new TopicStatus(topic, 0, 0, 0);
+        this.status = new TopicStatus(topic, 0, 0, 0, 0);
     }
 
     UUID id() {
@@ -84,7 +84,8 @@ final class TopicPartitions {
                 topic,
                 status.records() + partition.retainedRecords() - (before == null ? 0 : before.retainedRecords()),
                 status.bytes() + partition.bytes() - (before == null ? 0 : before.bytes()),
-                status.ends() + partition.logEnd() - (before == null ? 0 : before.logEnd()));
+                status.ends() + partition.logEnd() - (before == null ? 0 : before.logEnd()),
+ status.marked() + marked(partition) - (before == null ? 0 : marked(before)));
         return before == null;
     }
 
@@ -100,8 +101,13 @@ final class TopicPartitions {
                 topic,
                 status.records() - before.retainedRecords(),
                 status.bytes() - before.bytes(),
-                status.ends() - before.logEnd());
+                status.ends() - before.logEnd(),
+ status.marked() - marked(before));
         return true;
+    }
+
+    private static int marked(Partition partition) {
+        return partition.markers().end() > partition.logStart() ? 1 : 0;
     }
 
     /** Only for the thread that writes. */

@@ -1,5 +1,13 @@
 package io.millrace.replication.read;
 
+import io.millrace.replication.state.queue.QueueRows;
+import com.google.common.collect.Iterables;
+import java.util.HashMap;
+import java.util.Map;
+import io.millrace.replication.state.expiry.Expiry;
+import io.millrace.replication.state.Retention;
+import io.millrace.replication.state.mirror.WriteRefusals;
+import io.millrace.replication.PlannedLoss;
 import io.millrace.member.Progress;
 import io.millrace.replication.GroupStanding;
 import io.millrace.replication.PartitionStatus;
@@ -109,6 +117,44 @@ public final class PositionReads {
             });
             return commits;
         });
+    }
+
+    /** Returns what a client's trim would delete. Faults: UNKNOWN_PARTITION, READ_ONLY_TOPIC. */
+    public PlannedLoss lossByTrim(PartitionId partition, long logStart) {
+        return read(partition, (rows, stored) -> {
+            if (stored.write().isMirror()) {
+                throw WriteRefusals.forClient(stored.write()).fault("").asException();
+            }
+            return loss(rows, stored, groups.starts().readable(stored, rows).logStart(), logStart);
+        });
+    }
+
+    /** Returns what would expire now with other limits, and does not with the present ones. Faults: UNKNOWN_PARTITION. */
+    public PlannedLoss lossByRetention(PartitionId partition, Retention limits) {
+        LogStarts starts = groups.starts();
+        List<UUID> queues = starts.queues(partition);
+        long now = starts.nowMillis();
+        return read(partition, (rows, stored) -> stored.write().isMirror()
+                ? PlannedLoss.NONE
+                : loss(
+                        rows,
+                        stored,
+                        Expiry.keptFrom(rows, stored, starts.limits(partition), queues, now),
+                        Expiry.keptFromAfterSweeps(rows, stored, limits, queues, now)));
+    }
+
+    private PlannedLoss loss(Rows rows, Partition stored, long from, long to) {
+        if (from >= to) {
+            return PlannedLoss.NONE;
+        }
+        Map<UUID, Long> needed = new HashMap<>(PositionRow.offsets(rows, stored.handle()));
+        for (UUID queue :
+                Iterables.concat(groups.starts().queues(stored.id()), QueueRows.queuesOf(rows, stored.handle()))) {
+            needed.put(queue, QueueRows.neededFrom(rows, stored.handle(), queue, stored.logStart()));
+        }
+        needed.values().removeIf(offset -> !presence.hasRecords(rows, stored, Math.max(offset, from), to));
+        return new PlannedLoss(
+                Math.min(OffsetGaps.of(rows, stored).count(from, to), stored.retainedRecords()), needed.keySet(), true);
     }
 
     /** Returns false only if [from, to) certainly has no stored record. Faults: UNKNOWN_PARTITION. */

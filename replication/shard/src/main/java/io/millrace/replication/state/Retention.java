@@ -32,6 +32,15 @@ public record Retention(long millis, long bytes, long unconsumedMillis, long unc
         return millis == UNLIMITED && bytes == UNLIMITED;
     }
 
+    /** Returns whether these limits certainly keep every record that the others keep. */
+    public boolean keepsAllOf(Retention other) {
+        return isForever()
+                || (millis >= other.millis
+                        && bytes >= other.bytes
+                        && unconsumedMillis == other.unconsumedMillis
+                        && unconsumedBytes == other.unconsumedBytes);
+    }
+
     /**
      * Returns how long an expired record can still be read. A client that has just received the log start has time to
      * read there. It is a sixteenth of the retention time, at most one minute.

@@ -1,5 +1,10 @@
 package io.millrace.broker.rpc.admin;
 
+import io.millrace.broker.metadata.topic.DeletionPlans;
+import io.millrace.v1.PlanDeletionResponse;
+import io.millrace.v1.PlanDeletionRequest;
+import io.millrace.v1.GroupSummary;
+import java.util.function.Supplier;
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -73,7 +78,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -100,12 +104,15 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     private final Deadlines deadlines;
     private final VerifyCalls verifyCalls;
     private final EraseCalls eraseCalls;
+    private final DeletionCalls deletions;
     private final ClusterCalls cluster;
     private final HistoryCalls history;
     private final LeaderWait leaderWait;
 
+    /** @param groups lists the groups that the current caller sees */
     public AdminService(
             Core core,
+            Supplier<List<GroupSummary>> groups,
             ClusterCalls cluster,
             HistoryCalls history,
             Executor blocking,
@@ -121,6 +128,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
         this.deadlines = deadlines;
         this.verifyCalls = new VerifyCalls(core.verification(), partitions, errors, gate);
         this.eraseCalls = new EraseCalls(core.erasures(), partitions, errors, gate);
+        this.deletions = new DeletionCalls(new DeletionPlans(topics), groups, deadlines);
         this.leaderWait =
                 new LeaderWait(partitions, blocking, deadlines.standard().toMillis());
     }
@@ -234,8 +242,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     @Override
     public void alterTopicConfig(AlterTopicConfigRequest request, StreamObserver<AlterTopicConfigResponse> responses) {
         Unary.answer(responses, errors, () -> {
-            requireAtMost(MAX_KEYS, request.getSetCount(), "set", Topic.resource(request.getName()));
-            requireAtMost(MAX_KEYS, request.getResetCount(), "reset", Topic.resource(request.getName()));
+            DeletionCalls.requireFewKeys(request);
             Topic topic = topics.alter(
                     Callers.current(),
                     request.getName(),
@@ -277,15 +284,17 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     @Override
     public void trimTopic(TrimTopicRequest request, StreamObserver<TrimTopicResponse> responses) {
         Unary.answer(responses, errors, () -> {
-            requireAtMost(MAX_ITEMS, request.getPartitionsCount(), "partitions", Topic.resource(request.getName()));
-            Map<Integer, Long> starts = new TreeMap<>();
-            request.getPartitionsList().forEach(one -> starts.merge(one.getPartition(), one.getLogStart(), Math::max));
             TrimTopicResponse.Builder response = TrimTopicResponse.newBuilder();
-            topics.trim(Callers.current(), request.getName(), starts, deadlines.ofCall())
+            topics.trim(Callers.current(), request.getName(), DeletionCalls.starts(request), deadlines.ofCall())
                     .forEach((number, start) ->
                             response.addPartitionsBuilder().setPartition(number).setLogStart(start));
             return response.build();
         });
+    }
+
+    @Override
+    public void planDeletion(PlanDeletionRequest request, StreamObserver<PlanDeletionResponse> responses) {
+        Unary.answer(responses, errors, () -> deletions.plan(request));
     }
 
     private TopicDescription description(Topic topic) {

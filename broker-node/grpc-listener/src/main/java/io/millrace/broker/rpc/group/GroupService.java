@@ -159,6 +159,11 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
         return all.getGroupsCount();
     }
 
+    /** Returns the groups that the current caller sees, except those whose coordinators do not answer. */
+    public List<io.millrace.v1.GroupSummary> visible() {
+        return list(ListGroupsRequest.getDefaultInstance()).getGroupsList();
+    }
+
     private ListGroupsResponse list(ListGroupsRequest request) {
         if (forwarding == null || request.getCoordinatedHere()) {
             return listHere(request);
@@ -328,6 +333,31 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
     }
 
     private ResetGroupResponse reset(ResetGroupRequest request) {
+        List<GroupAdmin.Reset> results = request.getOffsetsCount() > 0 ? resetToOffsets(request) : resetToPoint(request);
+        return ResetGroupResponse.newBuilder()
+                .addAllResults(results.stream().map(this::result).toList())
+                .build();
+    }
+
+    private List<GroupAdmin.Reset> resetToOffsets(ResetGroupRequest request) {
+        if (request.getTopic().isEmpty()
+                || request.getPartitionsCount() > 0
+                || request.getToCase() != ResetGroupRequest.ToCase.TO_NOT_SET) {
+            throw Faults.invalid(
+                    GroupName.resource(request.getGroup()),
+                    "A reset to offsets requires a topic, and cannot be combined with partitions, point or back_millis.");
+        }
+        return groups.admin()
+                .resetToOffsets(
+                        Callers.current(),
+                        request.getGroup(),
+                        request.getTopic(),
+                        request.getOffsetsMap(),
+                        request.getDryRun(),
+                        deadlines.ofCall());
+    }
+
+    private List<GroupAdmin.Reset> resetToPoint(ResetGroupRequest request) {
         Start start;
         long value;
         switch (request.getToCase()) {
@@ -342,10 +372,9 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
             default ->
                 throw Faults.invalid(
                         GroupName.resource(request.getGroup()),
-                        "The request must specify a target position: set point or back_millis.");
+                        "The request must specify a target position: set point, back_millis or offsets.");
         }
-        ResetGroupResponse.Builder response = ResetGroupResponse.newBuilder();
-        groups.admin()
+        return groups.admin()
                 .reset(
                         Callers.current(),
                         request.getGroup(),
@@ -354,9 +383,7 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
                         value,
                         request.hasBackMillis(),
                         request.getDryRun(),
-                        deadlines.ofCall())
-                .forEach(one -> response.addResults(result(one)));
-        return response.build();
+                        deadlines.ofCall());
     }
 
     private ResetResult result(GroupAdmin.Reset reset) {
@@ -365,7 +392,9 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
                 .setTopic(reset.topic())
                 .setPartition(standing.partition().number())
                 .setBefore(standing.before())
-                .setAfter(standing.position());
+                .setAfter(standing.position())
+                .setRecords(reset.skippedRecords())
+                .setRepeatsFinished(reset.repeatsFinished());
         Fault fault = standing.fault();
         return fault == null ? out.build() : out.setError(errors.detail(fault)).build();
     }

@@ -1,5 +1,15 @@
 package io.millrace.broker.metadata.routing;
 
+import org.jspecify.annotations.Nullable;
+import com.google.common.collect.Lists;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+import java.util.HashSet;
+import io.millrace.internal.v1.PlannedRetention;
+import io.millrace.replication.read.PositionReads;
+import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.Retention;
+import io.millrace.replication.PlannedLoss;
 import com.google.common.collect.Maps;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
@@ -46,6 +56,40 @@ record BoundsCalls(Partitions partitions, Router router) {
                 .collect(Collectors.toMap(
                         PartitionBounds::getNumber,
                         one -> new Producer.Content(one.getRequestRecords(), one.getRequestHash())));
+    }
+
+    PlannedLoss lossByTrim(Topic topic, Map<Integer, Long> starts, long deadlineNanos) {
+        BoundsRequest options = BoundsRequest.newBuilder().putAllPlannedStarts(starts).build();
+        Topic now = Partitions.asOf(partitions.image(), topic);
+        return total(
+                query(now, List.copyOf(starts.keySet()), options, deadlineNanos).values().stream()
+                        .filter(one -> starts.containsKey(one.getNumber())),
+                one -> options.getPlannedStartsOrThrow(one.getNumber()) - one.getLogStart());
+    }
+
+    PlannedLoss lossByRetention(Topic topic, Retention limits, long deadlineNanos) {
+        BoundsRequest.Builder options = BoundsRequest.newBuilder();
+        options.getPlannedRetentionBuilder()
+                .setMillis(limits.millis())
+                .setBytes(limits.bytes())
+                .setUnconsumedMillis(limits.unconsumedMillis())
+                .setUnconsumedBytes(limits.unconsumedBytes());
+        return total(
+                query(topic, Numbers.ALL, options.build(), deadlineNanos).values().stream(),
+                PartitionBounds::getRecords);
+    }
+
+    /** @param atMost the upper bound of the loss, if the leader runs a release that cannot plan */
+    private static PlannedLoss total(Stream<PartitionBounds> bounds, ToLongFunction<PartitionBounds> atMost) {
+        return bounds.map(one -> {
+                    if (!one.hasLoss()) {
+                        long records = Math.min(one.getRecords(), atMost.applyAsLong(one));
+                        return records <= 0 ? PlannedLoss.NONE : new PlannedLoss(records, Set.of(), false);
+                    }
+                    List<UUID> readers = Lists.transform(one.getLoss().getReadersList(), IdBytes::id);
+                    return new PlannedLoss(one.getLoss().getRecords(), Set.copyOf(readers), true);
+                })
+                .reduce(PlannedLoss.NONE, PlannedLoss::and);
     }
 
     Set<Integer> atStart(Topic topic, Map<Integer, Long> offsets, long deadlineNanos) {
@@ -123,6 +167,7 @@ record BoundsCalls(Partitions partitions, Router router) {
         Numbers wanted = request.getTo() == 0 ? Numbers.ALL : new Numbers(request.getFrom(), request.getTo());
         Shard led = partitions.shard(request.getShard());
         BoundsResponse.Builder response = BoundsResponse.newBuilder();
+        Set<UUID> namedReaders = new HashSet<>();
         for (PartitionStatus status : led.partitions(topic, wanted::contains)) {
             RetentionOutlook retention = led.starts().outlook(status.id());
             long first = led.starts().first(status.id());
@@ -152,7 +197,24 @@ record BoundsCalls(Partitions partitions, Router router) {
                     .forEach(pin -> bounds.addPinsBuilder()
                             .setGroupId(IdBytes.of(pin.group()))
                             .setOffset(pin.offset()));
+            PlannedLoss loss = loss(led, status.id(), request);
+            if (loss != null) {
+                var wire = bounds.getLossBuilder().setRecords(loss.records());
+                loss.readers().stream().filter(namedReaders::add).forEach(id -> wire.addReaders(IdBytes.of(id)));
+            }
         }
         return response.build();
+    }
+
+    /** Returns null if the request has no plan for the partition. */
+    private static @Nullable PlannedLoss loss(Shard led, PartitionId partition, BoundsRequest request) {
+        if (request.hasPlannedRetention()) {
+            PlannedRetention wire = request.getPlannedRetention();
+            Retention limits = new Retention(
+                    wire.getMillis(), wire.getBytes(), wire.getUnconsumedMillis(), wire.getUnconsumedBytes());
+            return new PositionReads(led.groups(), led.stored()).lossByRetention(partition, limits);
+        }
+        Long start = request.getPlannedStartsMap().get(partition.number());
+        return start == null ? null : new PositionReads(led.groups(), led.stored()).lossByTrim(partition, start);
     }
 }

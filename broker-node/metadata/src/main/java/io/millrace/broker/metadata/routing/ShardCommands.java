@@ -1,5 +1,7 @@
 package io.millrace.broker.metadata.routing;
 
+import io.millrace.replication.state.Retention;
+import io.millrace.replication.PlannedLoss;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
 import io.millrace.broker.leader.CallScope;
@@ -360,6 +362,16 @@ public final class ShardCommands {
     /** Returns the offsets and sizes of some of a topic's partitions, by number, from the leaders of their shards. */
     public Map<Integer, Bounds> bounds(Topic topic, Numbers wanted, long deadlineNanos) {
         return bounds.read(topic, wanted, 0, deadlineNanos);
+    }
+
+    /** Returns what a trim to these log starts, by partition number, would delete. */
+    public PlannedLoss lossByTrim(Topic topic, Map<Integer, Long> starts, long deadlineNanos) {
+        return bounds.lossByTrim(topic, starts, deadlineNanos);
+    }
+
+    /** Returns what would expire now with other limits, and does not with the present ones. */
+    public PlannedLoss lossByRetention(Topic topic, Retention limits, long deadlineNanos) {
+        return bounds.lossByRetention(topic, limits, deadlineNanos);
     }
 
     /**

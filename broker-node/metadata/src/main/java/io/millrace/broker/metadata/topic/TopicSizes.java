@@ -45,15 +45,16 @@ public final class TopicSizes {
      * @param records that are stored
      * @param bytes that are stored, of one replica
      * @param appended records appended between two samples, if this broker led their partitions at both
+     * @param marked partitions whose records may include transaction markers and aborted records
      */
-    public record Size(QualifiedName topic, long records, long bytes, long appended) {}
+    public record Size(QualifiedName topic, long records, long bytes, long appended, int marked) {}
 
     /** The part of a topic in one shard. */
     private record Part(int shard, UUID topic) {}
 
-    private record Stored(long records, long bytes) {
+    private record Stored(long records, long bytes, int marked) {
         private Stored and(Stored more) {
-            return new Stored(records + more.records(), bytes + more.bytes());
+            return new Stored(records + more.records(), bytes + more.bytes(), marked + more.marked());
         }
     }
 
@@ -80,7 +81,7 @@ public final class TopicSizes {
                         continue;
                     }
                     endsNow.put(new Part(id, one.topic()), one.ends());
-                    stored.merge(one.topic(), new Stored(one.records(), one.bytes()), Stored::and);
+                    stored.merge(one.topic(), new Stored(one.records(), one.bytes(), one.marked()), Stored::and);
                 }
             }
         }
@@ -103,7 +104,7 @@ public final class TopicSizes {
             Topic topic = image.topic(id);
             if (topic != null) {
                 sizes.add(
-                        new Size(topic.qualifiedName(), sum.records(), sum.bytes(), appendedNow.getOrDefault(id, 0L)));
+                        new Size(topic.qualifiedName(), sum.records(), sum.bytes(), appendedNow.getOrDefault(id, 0L), sum.marked()));
             }
         });
         return sizes;

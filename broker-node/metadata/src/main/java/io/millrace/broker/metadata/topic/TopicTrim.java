@@ -1,5 +1,6 @@
 package io.millrace.broker.metadata.topic;
 
+import io.millrace.replication.PlannedLoss;
 import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.broker.metadata.image.Topic;
@@ -38,10 +39,20 @@ record TopicTrim(Topic topic, ShardCommands commands, long deadlineNanos) {
 
     /** Trims the partitions if all new starts are valid, and returns the new log starts. */
     SortedMap<Integer, Long> trimAll(Map<Integer, Long> wanted) {
+        checkAll(wanted);
+        return new TreeMap<>(ItemResult.orThrow(trim(wanted)));
+    }
+
+    /** The dry run of {@link #trimAll}. */
+    PlannedLoss plan(Map<Integer, Long> wanted) {
+        checkAll(wanted);
+        return commands.lossByTrim(topic, wanted, deadlineNanos);
+    }
+
+    private void checkAll(Map<Integer, Long> wanted) {
         wanted.keySet().forEach(number -> Partitions.shardOf(topic, number));
         Map<Integer, Bounds> held = bounds();
         wanted.forEach((number, start) -> check(number, start, held.get(number)));
-        return new TreeMap<>(ItemResult.orThrow(trim(wanted)));
     }
 
     /** Trims each partition whose new start is valid, and returns the new log starts. */

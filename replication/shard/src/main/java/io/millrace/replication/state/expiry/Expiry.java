@@ -28,6 +28,9 @@ public final class Expiry {
      */
     public static final int EXTENTS_AT_ONCE = 10_000;
 
+    /** Maximum number of steps of {@link #keptFromAfterSweeps}. */
+    private static final int PLANNED_STEPS = 20;
+
     private Expiry() {}
 
     /**
@@ -60,6 +63,29 @@ public final class Expiry {
         }
         long allowed = withinUnconsumed(needed, rows, partition, limits, nowMillis);
         return Math.min(allowed, expiredUpTo(rows, partition, limits, nowMillis, allowed));
+    }
+
+    /**
+     * As {@link #keptFrom}, but for any number of extents above the size limit. If there are too many to count, it returns
+     * the log end as an upper bound.
+     */
+    public static long keptFromAfterSweeps(
+            Rows rows, Partition partition, Retention limits, List<UUID> queues, long nowMillis) {
+        Partition rest = partition;
+        for (int i = 0; i < PLANNED_STEPS; i++) {
+            long start = keptFrom(rows, rest, limits, queues, nowMillis);
+            if (start == rest.logStart() || rest.bytes() <= limits.bytes()) {
+                return start;
+            }
+            long reached = towards(start, rows, rest, EXTENTS_AT_ONCE).logStart();
+            long[] bytes = new long[1];
+            ExtentRows.scan(rows, rest.handle(), rest.logStart(), extent -> {
+                bytes[0] += extent.lastOffset() < reached ? extent.length() : 0;
+                return extent.lastOffset() < reached;
+            });
+            rest = rest.without(reached, 0, bytes[0]);
+        }
+        return partition.logEnd();
     }
 
     /** Returns the offset below which work queues allow compaction. It does not divide an extent. */

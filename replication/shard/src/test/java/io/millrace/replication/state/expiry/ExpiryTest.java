@@ -68,6 +68,19 @@ class ExpiryTest {
     }
 
     @Test
+    void aPlanCoversMoreExtentsThanOneSweep() {
+        for (int i = 0; i < Expiry.EXTENTS_AT_ONCE + 10; i++) {
+            append(1, 100);
+        }
+        Partition partition = Histories.get(rows, 0);
+        Retention threeRecords = new Retention(Retention.UNLIMITED, 3 * partition.bytes() / partition.logEnd(), 0, 0);
+
+        assertThat(keptFrom(threeRecords)).isEqualTo(Expiry.EXTENTS_AT_ONCE);
+        assertThat(Expiry.keptFromAfterSweeps(rows, partition, threeRecords, List.of(), millis))
+                .isEqualTo(partition.logEnd() - 3);
+    }
+
+    @Test
     void goesByTheTimeOfTheAppendWhateverProducersSay() {
         append(3, 100);
         millis += 5_000;
