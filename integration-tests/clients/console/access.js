@@ -3,7 +3,7 @@
 //   NODE_EXTRA_CA_CERTS=data/tls/ca.pem ADMIN_TOKEN_FILE=data/admin.token node access.js https://127.0.0.1:7071 /tmp/pictures
 
 import assert from 'node:assert/strict';
-import { act, base64, buttonIn, call, column, fill, go, inspect, inspectAll, linkIn, logIn, onPage, row, withBrowser } from './support.js';
+import { act, base64, buttonIn, call, column, fill, go, inspect, inspectAll, linkIn, logIn, onPage, row, until, withBrowser } from './support.js';
 
 const PASSWORD = 'correct horse battery';
 
@@ -89,6 +89,22 @@ async function fewRights(page) {
   );
 }
 
+/** A preview does not name a group that the user may not describe. */
+async function hiddenGroup(page) {
+  await call('Position.Claim', { group: 'payroll', memberId: base64('0123456789abcdef'), parts: [{ topic: 'orders' }] });
+  const rule = { subject: 'user:bob', operation: 'ACCESS_ALTER_CONFIGS', kind: 'ACCESS_TOPIC', name: 'orders' };
+  await call('Access.ChangeRules', { add: [rule] });
+  await go(page, '#/topic/orders/settings');
+  await buttonIn(row(page, 'Maximum age of a record'), 'Edit').click();
+  await until('the records are a second old', async () => {
+    const plan = await call('Admin.PlanDeletion', { alter: { name: 'orders', set: { 'retention.millis': '1s' } } });
+    return plan.groups.includes('payroll') && plan.records === '2';
+  });
+  await fill(page.getByRole('dialog'), { Value: '1s' });
+  await page.getByText('up to 2 records now. Groups or queues that cannot be named here may lose records.').waitFor();
+  await page.keyboard.press('Escape');
+}
+
 async function permittedSchemas(page) {
   await go(page, '#/schemas');
   assert.deepEqual(await column(page, 'Subject'), ['orders-value']);
@@ -125,6 +141,6 @@ await call('Queue.CreateQueue', { queue: 'jobs', topic: 'salaries' });
 await call('Produce.Publish', { topic: 'salaries', records: [{}] });
 await call('Access.ChangeRules', { add: [{ subject: '*', operation: 'ACCESS_DESCRIBE', kind: 'ACCESS_QUEUE', name: 'jobs' }] });
 await withBrowser(async (browser) => {
-  await onPage(browser, 'desktop', grant, token, fewRights, permittedSchemas);
+  await onPage(browser, 'desktop', grant, token, fewRights, permittedSchemas, hiddenGroup);
   await onPage(browser, 'phone', revoke);
 });

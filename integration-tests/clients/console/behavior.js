@@ -46,7 +46,7 @@ async function records(page) {
   await page.reload();
   await page.getByText('The search is complete').waitFor();
   assert.deepEqual(await column(page, 'order'), ['17'], 'the address holds the search');
-  const [file] = await Promise.all([page.waitForEvent('download'), buttonIn(page, 'Download NDJSON').click()]);
+  const [file] = await Promise.all([page.waitForEvent('download'), buttonIn(page, 'Download all matches').click()]);
   assert.equal(JSON.parse(await readFile(await file.path())).key, 'customer-17');
 
   await go(page, '#/topic/orders/records?text=%22customer%22%3A%22customer-1&sort=-Offset');
@@ -56,7 +56,7 @@ async function records(page) {
   await buttonIn(page, 'Search further').click();
   await buttonIn(page, 'Cancel').click();
   await page.getByText('Cancelled.').waitFor();
-  await page.getByText('No match in the records that were scanned so far.').waitFor();
+  await page.getByText('Found 50 in').waitFor();
   await page.unrouteAll();
 
   await go(page, '#/topic/orders/records?key=customer-9');

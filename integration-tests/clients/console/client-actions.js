@@ -28,7 +28,7 @@ async function kafkaTopic(page) {
   await act(buttonIn(page, 'Edit and publish again'), {
     fields: { Tombstone: true },
     effect: '1 tombstone',
-    command: 'millrace produce carts --tombstone ann --header source=web',
+    command: 'millrace produce carts --tombstone ann --partition 0 --header source=web',
   });
   const seen = [];
   const consumer = await consume('cleaner', topic, ({ key, value, headers }) => seen.push(`${key} ${value} ${headers.source}`));
@@ -40,7 +40,7 @@ async function kafkaTopic(page) {
   await linkIn(page, 'Consumers').click();
   await linkIn(page, 'cleaner').click();
   await act(buttonIn(page, 'Reset offsets'), {
-    effect: 'reads 2 records again',
+    effect: 'reads up to 2 records again',
     command: 'millrace group reset cleaner --topic carts --to start',
     picture: 'reset',
   });

@@ -4,7 +4,7 @@
 //   node cluster.js http://localhost:7071 /tmp/pictures
 
 import { createInterface } from 'node:readline';
-import { base64, buttonIn, call, go, inspect, inspectAll, onPage, row, until, withBrowser } from './support.js';
+import { base64, buttonIn, call, fill, go, inspect, inspectAll, onPage, row, until, withBrowser } from './support.js';
 
 const DEAD_LETTERS = 5000;
 const responses = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
@@ -29,6 +29,16 @@ async function createObjects() {
   for (let partition = 0; partition < 6; partition++) await publish('first', partition);
 }
 
+/** The partitions have different leaders. */
+async function planTrim(page) {
+  await call('Position.Claim', { group: 'late', memberId: base64('0123456789abcdef'), parts: [{ topic: 'orders' }] });
+  await go(page, '#/topic/orders');
+  await buttonIn(page, 'Trim').click();
+  await fill(page, { 'Delete records before': { option: 'End' } });
+  await page.getByText('up to 6 records from 6 partitions. These groups lose unread records: late. These queues lose messages: jobs.').waitFor();
+  await page.keyboard.press('Escape');
+}
+
 const healthy = (page) => inspectAll(page, { brokers: '#/brokers', broker: '#/broker/3' }, 'cluster-');
 
 async function loseBroker(page) {
@@ -36,7 +46,7 @@ async function loseBroker(page) {
   await broker('kill 3');
   await page.getByRole('link', { name: /broker 3/i }).first().waitFor();
   await go(page, '#/topic/orders/records?text=first');
-  await page.getByText('Found 6 in 6 of 6 records').waitFor();
+  await page.getByText('Found 6 in 6 of 6 offsets').waitFor();
   await go(page, '#/clients');
   await page.getByText('This list lacks broker 3').waitFor();
   await go(page, '#/broker/3');
@@ -67,6 +77,7 @@ async function restartOwnBroker(page) {
   await until('the return has begun', async () => (await channel.checkQueue('expiring')).messageCount > 0);
   await broker('kill 1');
   await tail.getByText('The broker is not responding.').first().waitFor();
+  await tail.getByText('interrupted', { exact: true }).waitFor();
   await page.getByText('The broker is not responding.').first().waitFor();
   await inspect(page, 'own-broker-down');
   await broker('start 1');
@@ -83,7 +94,7 @@ async function restartOwnBroker(page) {
 
 await withBrowser(async (browser) => {
   const { TASKS } = await import('./tasks.js');
-  await onPage(browser, 'desktop', createObjects, healthy, ...TASKS, loseBroker, brokerIsDown);
+  await onPage(browser, 'desktop', createObjects, planTrim, healthy, ...TASKS, loseBroker, brokerIsDown);
   await onPage(browser, 'phone', brokerIsDown);
   await onPage(browser, 'desktop', restartOwnBroker);
 });

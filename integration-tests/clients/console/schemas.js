@@ -81,7 +81,7 @@ async function decodedRecords(page) {
   }
   assert.deepEqual(await column(page, 'id'), [LONG]);
   await inspect(page, 'decoded');
-  const [file] = await Promise.all([page.waitForEvent('download'), buttonIn(page, 'Download NDJSON').click()]);
+  const [file] = await Promise.all([page.waitForEvent('download'), buttonIn(page, 'Download all matches').click()]);
   const line = await readFile(await file.path(), 'utf8');
   assert.ok(JSON.parse(line).valueBase64 && line.includes(`"decodedValue":${ORDER}`), line);
 

@@ -1,9 +1,11 @@
 // Searches a topic and a dead-letter queue in the console of a new broker, and checks that the results fit on the screen.
+// It then runs the steps of streams.js.
 //
 //   node search.js http://localhost:7071 /tmp/pictures
 
 import assert from 'node:assert/strict';
 import { channel, send } from './clients.js';
+import { STREAMS } from './streams.js';
 import { act, base64, buttonIn, call, column, fill, go, inspect, onPage, row, settled, until, withBrowser } from './support.js';
 
 const commandOf = (page) => page.locator('main .snippet pre').textContent();
@@ -115,6 +117,6 @@ async function deadLetters(page) {
 
 await withBrowser(async (browser) => {
   await onPage(browser, 'phone', createObjects, nothingIsCut, overview, firstScreen);
-  await onPage(browser, 'desktop', binaryKeys, jsonFields, nothingIsCut, overview, deadLetters);
+  await onPage(browser, 'desktop', binaryKeys, jsonFields, nothingIsCut, overview, deadLetters, ...STREAMS);
 });
 process.exit(0); // the clients are still connected

@@ -43,7 +43,7 @@ async function findKey(page, device) {
     await page.getByLabel('Key', { exact: true }).click();
     await page.keyboard.type('payment-lost');
     await buttonIn(page, 'Search').click();
-    await page.getByText('Found 1 in 200,001 of 200,001 records').waitFor();
+    await page.getByText('Found 1 in 200,001 of 200,001 offsets').waitFor();
     await buttonIn(page, `Details of ${lostPayment.partition}:${lostPayment.baseOffset}`).click();
     await page.locator('pre', { hasText: '"id": 9007199254740993' }).waitFor();
   });

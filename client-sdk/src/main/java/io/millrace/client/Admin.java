@@ -1,8 +1,5 @@
 package io.millrace.client;
 
-import io.millrace.v1.PlanDeletionRequest;
-import io.millrace.client.admin.DeletionPlan;
-import static io.millrace.v1.AdminServiceGrpc.getPlanDeletionMethod;
 import static io.millrace.v1.AdminServiceGrpc.getAddPartitionsMethod;
 import static io.millrace.v1.AdminServiceGrpc.getAlterTopicConfigMethod;
 import static io.millrace.v1.AdminServiceGrpc.getCreateTopicMethod;
@@ -10,12 +7,14 @@ import static io.millrace.v1.AdminServiceGrpc.getDeleteTopicMethod;
 import static io.millrace.v1.AdminServiceGrpc.getDescribeTopicMethod;
 import static io.millrace.v1.AdminServiceGrpc.getEraseRecordsMethod;
 import static io.millrace.v1.AdminServiceGrpc.getListTopicsMethod;
+import static io.millrace.v1.AdminServiceGrpc.getPlanDeletionMethod;
 import static io.millrace.v1.AdminServiceGrpc.getSetTopicReadOnlyMethod;
 import static io.millrace.v1.AdminServiceGrpc.getTrimTopicMethod;
 import static io.millrace.v1.FetchServiceGrpc.getListOffsetsMethod;
 
 import com.google.protobuf.ByteString;
 import io.millrace.client.admin.ClusterAdmin;
+import io.millrace.client.admin.DeletionPlan;
 import io.millrace.client.admin.ErasureReceipt;
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.cluster.PartitionCalls;
@@ -37,6 +36,7 @@ import io.millrace.v1.ListTopicsRequest;
 import io.millrace.v1.ListTopicsResponse;
 import io.millrace.v1.OffsetAnswer;
 import io.millrace.v1.OffsetQuery;
+import io.millrace.v1.PlanDeletionRequest;
 import io.millrace.v1.RecordPlace;
 import io.millrace.v1.SetTopicReadOnlyRequest;
 import io.millrace.v1.TrimTopicRequest;

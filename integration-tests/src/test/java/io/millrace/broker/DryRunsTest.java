@@ -5,25 +5,25 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
-import io.millrace.client.admin.DeletionPlan;
+import io.millrace.broker.fixture.UniqueName;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
 import io.millrace.client.OffsetOutOfRangeException;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.QueueSettings;
+import io.millrace.client.admin.DeletionPlan;
 import io.millrace.member.Progress;
 import io.millrace.testing.FullStage;
-import io.millrace.broker.fixture.UniqueName;
 import io.millrace.v1.ClaimPart;
 import io.millrace.v1.ClaimRequest;
 import io.millrace.v1.CommitPart;
 import io.millrace.v1.CommitRequest;
 import io.millrace.v1.ResetGroupRequest;
 import io.millrace.v1.ResetResult;
-import com.google.protobuf.ByteString;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -75,7 +75,10 @@ final class DryRunsTest {
                 .setLeaderEpoch(-1)
                 .setMetadata(progress.text(Progress.MAX_CHARS));
         var result = broker.positions()
-                .commit(CommitRequest.newBuilder().setGroup(group).addParts(part).build());
+                .commit(CommitRequest.newBuilder()
+                        .setGroup(group)
+                        .addParts(part)
+                        .build());
         assertThat(result.getResults(0).hasError()).as(result.toString()).isFalse();
         return group;
     }
@@ -129,7 +132,8 @@ final class DryRunsTest {
     void aResetCountsStoredRecordsAndAppliesTheGivenOffsets() {
         String group = group("-reader", Progress.of(9, List.of(3L), Map.of()));
         var unused = client.admin().trimTopic(topic, Map.of(1, 4L));
-        var request = ResetGroupRequest.newBuilder().setGroup(group).setTopic(topic).putAllOffsets(Map.of(0, 4L, 1, 6L));
+        var request =
+                ResetGroupRequest.newBuilder().setGroup(group).setTopic(topic).putAllOffsets(Map.of(0, 4L, 1, 6L));
 
         assertThat(broker.groups().resetGroup(request.setDryRun(true).build()).getResultsList())
                 .extracting(ResetResult::getRecords, ResetResult::getRepeatsFinished)
@@ -138,6 +142,7 @@ final class DryRunsTest {
                 .extracting(ResetResult::getBefore, ResetResult::getAfter)
                 .containsExactly(tuple(3L, 4L), tuple(0L, 6L));
         request.getPointBuilder().setEnd(true);
-        assertThatThrownBy(() -> broker.groups().resetGroup(request.build())).hasMessageContaining("cannot be combined");
+        assertThatThrownBy(() -> broker.groups().resetGroup(request.build()))
+                .hasMessageContaining("cannot be combined");
     }
 }

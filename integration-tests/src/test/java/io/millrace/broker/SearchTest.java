@@ -1,13 +1,13 @@
 package io.millrace.broker;
 
-import com.google.common.collect.Lists;
-import com.google.common.collect.ImmutableList;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.collect.ImmutableList;
+import com.google.common.collect.Lists;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.client.ConsumerRecord;

@@ -1,8 +1,8 @@
 package io.millrace.cli.topic;
 
 import io.millrace.cli.output.Figures;
-import io.millrace.client.admin.DeletionPlan;
 import io.millrace.client.MillraceException;
+import io.millrace.client.admin.DeletionPlan;
 import io.millrace.error.ErrorCode;
 import java.util.ArrayList;
 import java.util.List;

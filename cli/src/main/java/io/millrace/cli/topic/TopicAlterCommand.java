@@ -1,7 +1,5 @@
 package io.millrace.cli.topic;
 
-import java.util.stream.Stream;
-import java.util.regex.Pattern;
 import io.millrace.cli.command.ClientCommand;
 import io.millrace.cli.command.Confirmation;
 import io.millrace.cli.command.ExitCode;
@@ -16,6 +14,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;

@@ -30,7 +30,8 @@ public final class TextPattern {
     public TextPattern(String text, boolean ignoresCase) {
         this.foldsUnicode = ignoresCase
                 && text.codePoints()
-                        .anyMatch(c -> c > Ascii.MAX && (Character.toUpperCase(c) != c || Character.toLowerCase(c) != c));
+                        .anyMatch(
+                                c -> c > Ascii.MAX && (Character.toUpperCase(c) != c || Character.toLowerCase(c) != c));
         this.pattern = (ignoresCase ? folded(text) : text).getBytes(UTF_8);
         this.ignoresCase = ignoresCase;
         this.fallback = new int[pattern.length];

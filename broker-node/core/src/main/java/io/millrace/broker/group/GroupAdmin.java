@@ -1,8 +1,5 @@
 package io.millrace.broker.group;
 
-import io.millrace.replication.state.row.OffsetGaps;
-import java.util.function.IntToLongFunction;
-import java.util.TreeMap;
 import com.google.common.collect.Lists;
 import io.millrace.broker.access.Audit;
 import io.millrace.broker.access.Caller;
@@ -28,6 +25,7 @@ import io.millrace.replication.state.Group;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.Subscription;
+import io.millrace.replication.state.row.OffsetGaps;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -35,7 +33,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.IntToLongFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -93,7 +93,8 @@ public record GroupAdmin(
         /** In a dry run, whether records after the new position were finished out of order. A reset forgets that. */
         public boolean repeatsFinished() {
             return standing.fault() == null
-                    && Progress.parse(standing.before(), standing.commit().metadata()).end()
+                    && Progress.parse(standing.before(), standing.commit().metadata())
+                                    .end()
                             > Math.max(standing.before(), standing.position());
         }
 
@@ -163,7 +164,9 @@ public record GroupAdmin(
                 selected.add(partition);
             }
         }
-        if (target.start() == Subscription.Start.AT_OFFSET && selection.numbers().isEmpty() && selected.size() > 1) {
+        if (target.start() == Subscription.Start.AT_OFFSET
+                && selection.numbers().isEmpty()
+                && selected.size() > 1) {
             throw Faults.offsetWithoutPartition(known.resource(), selected.size());
         }
         Map<PartitionId, PositionStanding> results = new HashMap<>();

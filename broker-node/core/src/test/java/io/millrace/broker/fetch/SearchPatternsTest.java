@@ -25,7 +25,16 @@ final class SearchPatternsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"a.*, abc, false", "a.*, A.*, true", "GRößE, größe, true", "[, {, false", "ärger, Ärger, true", "ΟΔΟΣ, οδος, true", "ä, \\u00c4, true", "ä, a, false"})
+    @CsvSource({
+        "a.*, abc, false",
+        "a.*, A.*, true",
+        "GRößE, größe, true",
+        "[, {, false",
+        "ärger, Ärger, true",
+        "ΟΔΟΣ, οδος, true",
+        "ä, \\u00c4, true",
+        "ä, a, false"
+    })
     void textIsLiteralExceptForTheCase(String pattern, String text, boolean isFound) {
         assertThat(new TextPattern(pattern, true).occursIn(text.getBytes(UTF_8)))
                 .isEqualTo(isFound);

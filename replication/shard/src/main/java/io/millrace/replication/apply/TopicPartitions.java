@@ -85,7 +85,7 @@ final class TopicPartitions {
                 status.records() + partition.retainedRecords() - (before == null ? 0 : before.retainedRecords()),
                 status.bytes() + partition.bytes() - (before == null ? 0 : before.bytes()),
                 status.ends() + partition.logEnd() - (before == null ? 0 : before.logEnd()),
- status.marked() + marked(partition) - (before == null ? 0 : marked(before)));
+                status.marked() + marked(partition) - (before == null ? 0 : marked(before)));
         return before == null;
     }
 
@@ -102,7 +102,7 @@ final class TopicPartitions {
                 status.records() - before.retainedRecords(),
                 status.bytes() - before.bytes(),
                 status.ends() - before.logEnd(),
- status.marked() - marked(before));
+                status.marked() - marked(before));
         return true;
     }
 

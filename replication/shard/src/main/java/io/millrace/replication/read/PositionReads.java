@@ -1,22 +1,20 @@
 package io.millrace.replication.read;
 
-import io.millrace.replication.state.queue.QueueRows;
 import com.google.common.collect.Iterables;
-import java.util.HashMap;
-import java.util.Map;
-import io.millrace.replication.state.expiry.Expiry;
-import io.millrace.replication.state.Retention;
-import io.millrace.replication.state.mirror.WriteRefusals;
-import io.millrace.replication.PlannedLoss;
 import io.millrace.member.Progress;
 import io.millrace.replication.GroupStanding;
 import io.millrace.replication.PartitionStatus;
+import io.millrace.replication.PlannedLoss;
 import io.millrace.replication.apply.PartitionTable;
 import io.millrace.replication.extent.StoredExtents;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Position;
+import io.millrace.replication.state.Retention;
 import io.millrace.replication.state.ShardCommand;
+import io.millrace.replication.state.expiry.Expiry;
+import io.millrace.replication.state.mirror.WriteRefusals;
+import io.millrace.replication.state.queue.QueueRows;
 import io.millrace.replication.state.row.FencedRow;
 import io.millrace.replication.state.row.OffsetGaps;
 import io.millrace.replication.state.row.PartitionRow;
@@ -26,7 +24,9 @@ import io.millrace.storage.Rows;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -134,13 +134,15 @@ public final class PositionReads {
         LogStarts starts = groups.starts();
         List<UUID> queues = starts.queues(partition);
         long now = starts.nowMillis();
-        return read(partition, (rows, stored) -> stored.write().isMirror()
-                ? PlannedLoss.NONE
-                : loss(
-                        rows,
-                        stored,
-                        Expiry.keptFrom(rows, stored, starts.limits(partition), queues, now),
-                        Expiry.keptFromAfterSweeps(rows, stored, limits, queues, now)));
+        return read(
+                partition,
+                (rows, stored) -> stored.write().isMirror()
+                        ? PlannedLoss.NONE
+                        : loss(
+                                rows,
+                                stored,
+                                Expiry.keptFrom(rows, stored, starts.limits(partition), queues, now),
+                                Expiry.keptFromAfterSweeps(rows, stored, limits, queues, now)));
     }
 
     private PlannedLoss loss(Rows rows, Partition stored, long from, long to) {

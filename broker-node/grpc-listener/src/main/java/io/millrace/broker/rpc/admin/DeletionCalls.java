@@ -80,7 +80,8 @@ record DeletionCalls(DeletionPlans plans, Supplier<List<GroupSummary>> groups, D
                 requireFewKeys(alter);
                 yield plans.alter(caller, alter.getName(), alter.getSetMap(), alter.getResetList(), deadlineNanos);
             }
-            case CALL_NOT_SET -> throw Faults.invalid("", "The request must specify a call: set trim, alter or delete.");
+            case CALL_NOT_SET ->
+                throw Faults.invalid("", "The request must specify a call: set trim, alter or delete.");
         };
     }
 }

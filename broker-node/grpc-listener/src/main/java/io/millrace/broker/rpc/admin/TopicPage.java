@@ -35,7 +35,8 @@ record TopicPage(List<Topic> topics, int total, boolean hasMore, long bytes) {
         int total = 0;
         boolean hasMore = false;
         for (Topic topic : byName) {
-            if (topic.state() != Topic.State.LIVE || !Ascii.toLowerCase(topic.name()).contains(wanted)) {
+            if (topic.state() != Topic.State.LIVE
+                    || !Ascii.toLowerCase(topic.name()).contains(wanted)) {
                 continue;
             }
             total++;

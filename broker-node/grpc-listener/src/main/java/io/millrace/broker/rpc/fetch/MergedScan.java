@@ -1,6 +1,5 @@
 package io.millrace.broker.rpc.fetch;
 
-import java.util.function.LongConsumer;
 import io.millrace.broker.buffer.ConnectionBuffers;
 import io.millrace.error.ErrorCode;
 import io.millrace.protocol.Faults;
@@ -16,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.PriorityQueue;
+import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -50,7 +50,12 @@ final class MergedScan implements SearchScan, RecordMessages.Selection {
     private long matchesLeft;
     private long heldBytes;
 
-    MergedScan(SearchPlan plan, boolean isNewestFirst, SearchSelection selection, long limit, ConnectionBuffers.Hold memory) {
+    MergedScan(
+            SearchPlan plan,
+            boolean isNewestFirst,
+            SearchSelection selection,
+            long limit,
+            ConnectionBuffers.Hold memory) {
         this.selection = selection;
         this.memory = memory;
         this.matchesLeft = limit;
@@ -181,13 +186,14 @@ final class MergedScan implements SearchScan, RecordMessages.Selection {
 
     @Override
     public long position() {
-        return -partitions.stream()
-                .mapToLong(MergedPartition::remainingOffsets)
-                .sum();
+        return -partitions.stream().mapToLong(MergedPartition::remainingOffsets).sum();
     }
 
     @Override
     public UnparsedRecords unparsed() {
-        return selection.unparsed().toBuilder().setCount(partitions.stream().mapToLong(MergedPartition::unparsed).sum()).build();
+        return selection.unparsed().toBuilder()
+                .setCount(
+                        partitions.stream().mapToLong(MergedPartition::unparsed).sum())
+                .build();
     }
 }

@@ -333,7 +333,8 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
     }
 
     private ResetGroupResponse reset(ResetGroupRequest request) {
-        List<GroupAdmin.Reset> results = request.getOffsetsCount() > 0 ? resetToOffsets(request) : resetToPoint(request);
+        List<GroupAdmin.Reset> results =
+                request.getOffsetsCount() > 0 ? resetToOffsets(request) : resetToPoint(request);
         return ResetGroupResponse.newBuilder()
                 .addAllResults(results.stream().map(this::result).toList())
                 .build();

@@ -50,17 +50,34 @@ export const duration = ifKnown((millis) => (millis < 0 ? '–' : inTwoUnits(mil
 
 export const seconds = ifKnown((value) => duration(value * 1000));
 
-/** Local time, with the date unless it is today. */
-export const time = ifKnown((millis) => {
-  if (millis <= 0) return '–';
+/** @param {Date} at */
+const dayOf = (at) => `${pad(at.getFullYear(), 4)}-${pad(at.getMonth() + 1)}-${pad(at.getDate())}`;
+
+/** @param {Date} at */
+const clockOf = (at) => `${pad(at.getHours())}:${pad(at.getMinutes())}:${pad(at.getSeconds())}`;
+
+/** @param {Date} at */
+const localTime = (at) => (at.toDateString() === new Date().toDateString() ? clockOf(at) : `${dayOf(at)} ${clockOf(at)}`);
+
+/** Local time, with the date unless it is today. The API has 0 for an unknown time. */
+export const time = ifKnown((millis) => (millis > 0 ? localTime(new Date(millis)) : '–'));
+
+/** The timestamp of a record, which is -1 if it has none. One that is too large for a date is shown as a number. */
+export const preciseTime = ifKnown((millis) => {
+  if (millis === -1) return '–';
   const at = new Date(millis);
-  const clock = `${pad(at.getHours())}:${pad(at.getMinutes())}:${pad(at.getSeconds())}`;
-  return at.toDateString() === new Date().toDateString()
-    ? clock
-    : `${at.getFullYear()}-${pad(at.getMonth() + 1)}-${pad(at.getDate())} ${clock}`;
+  return Number.isNaN(at.getTime()) ? String(millis) : `${localTime(at)}.${pad(at.getMilliseconds(), 3)}`;
 });
 
-export const preciseTime = ifKnown((millis) => (millis > 0 ? `${time(millis)}.${pad(millis % 1000, 3)}` : '–'));
+/**
+ * Returns the local time for a form field, or an empty string if the text is no time.
+ * @param {string} text
+ */
+export function timeInput(text) {
+  const at = new Date(text);
+  return Number.isNaN(at.getTime()) ? '' : `${dayOf(at)}T${clockOf(at)}`.replace(/:00$/, '');
+}
+
 export const microTime = ifKnown((micros) => time(micros / 1000));
 
 /** @type {(value: number, units: Record<string, number>) => [number, string]} */

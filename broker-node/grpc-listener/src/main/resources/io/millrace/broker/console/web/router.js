@@ -33,11 +33,13 @@ export const link = (parts, content = parts[1] || '(no name)', params = {}) => h
 export const withParams = (changes) => href(path(), { ...Object.fromEntries(query()), ...changes });
 
 /**
- * Changes parameters without adding to the browser's history. An empty value removes one.
+ * Changes parameters. An empty value removes one.
  * @param {Params} changes
+ * @param {boolean} isStep whether the browser's Back button undoes the change
  */
-export function setParams(changes) {
-  history.replaceState(null, '', withParams(changes));
+export function setParams(changes, isStep = false) {
+  const target = withParams(changes);
+  history[isStep && target !== location.hash ? 'pushState' : 'replaceState'](null, '', target);
   dispatchEvent(new Event('hashchange'));
 }
 

@@ -1,15 +1,6 @@
 package io.millrace.broker.metadata.routing;
 
-import org.jspecify.annotations.Nullable;
 import com.google.common.collect.Lists;
-import java.util.function.ToLongFunction;
-import java.util.stream.Stream;
-import java.util.HashSet;
-import io.millrace.internal.v1.PlannedRetention;
-import io.millrace.replication.read.PositionReads;
-import io.millrace.replication.state.PartitionId;
-import io.millrace.replication.state.Retention;
-import io.millrace.replication.PlannedLoss;
 import com.google.common.collect.Maps;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
@@ -17,21 +8,30 @@ import io.millrace.internal.v1.BoundsRequest;
 import io.millrace.internal.v1.BoundsResponse;
 import io.millrace.internal.v1.PartitionBounds;
 import io.millrace.internal.v1.PeerServiceGrpc;
+import io.millrace.internal.v1.PlannedRetention;
 import io.millrace.protocol.Faults;
 import io.millrace.replication.PartitionStatus;
+import io.millrace.replication.PlannedLoss;
 import io.millrace.replication.RetentionOutlook;
+import io.millrace.replication.read.PositionReads;
 import io.millrace.replication.shard.Shard;
+import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Producer;
+import io.millrace.replication.state.Retention;
 import io.millrace.replication.state.expiry.Pin;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The Bounds call between brokers, which reads the offsets and sizes of partitions. Thread safe. */
 record BoundsCalls(Partitions partitions, Router router) {
@@ -59,7 +59,8 @@ record BoundsCalls(Partitions partitions, Router router) {
     }
 
     PlannedLoss lossByTrim(Topic topic, Map<Integer, Long> starts, long deadlineNanos) {
-        BoundsRequest options = BoundsRequest.newBuilder().putAllPlannedStarts(starts).build();
+        BoundsRequest options =
+                BoundsRequest.newBuilder().putAllPlannedStarts(starts).build();
         Topic now = Partitions.asOf(partitions.image(), topic);
         return total(
                 query(now, List.copyOf(starts.keySet()), options, deadlineNanos).values().stream()

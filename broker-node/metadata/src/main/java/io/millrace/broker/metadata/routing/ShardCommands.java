@@ -1,7 +1,5 @@
 package io.millrace.broker.metadata.routing;
 
-import io.millrace.replication.state.Retention;
-import io.millrace.replication.PlannedLoss;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
 import io.millrace.broker.leader.CallScope;
@@ -18,12 +16,14 @@ import io.millrace.internal.v1.FindGroupRequest;
 import io.millrace.internal.v1.FindGroupResponse;
 import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.protocol.Faults;
+import io.millrace.replication.PlannedLoss;
 import io.millrace.replication.read.PositionReads;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Group;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Producer;
+import io.millrace.replication.state.Retention;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.UnknownEntryException;
 import io.millrace.replication.state.command.CommandTypes;

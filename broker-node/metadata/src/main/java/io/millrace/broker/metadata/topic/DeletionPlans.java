@@ -33,7 +33,8 @@ public record DeletionPlans(Topics topics) {
     /** The readers of the plan are the queues that are deleted with the topic. */
     public Plan delete(Caller caller, String name, long deadlineNanos) {
         Topic topic = deletable(caller, name);
-        if (TopicChanges.delete(topics.metadata().image(), topic.id()) instanceof ClusterImage.Outcome.Refused refused) {
+        if (TopicChanges.delete(topics.metadata().image(), topic.id())
+                instanceof ClusterImage.Outcome.Refused refused) {
             throw refused.fault().asException();
         }
         Set<UUID> queues = topic.queues().values().stream().map(QueueEntry::id).collect(Collectors.toSet());

@@ -103,8 +103,12 @@ public final class TopicSizes {
         stored.forEach((id, sum) -> {
             Topic topic = image.topic(id);
             if (topic != null) {
-                sizes.add(
-                        new Size(topic.qualifiedName(), sum.records(), sum.bytes(), appendedNow.getOrDefault(id, 0L), sum.marked()));
+                sizes.add(new Size(
+                        topic.qualifiedName(),
+                        sum.records(),
+                        sum.bytes(),
+                        appendedNow.getOrDefault(id, 0L),
+                        sum.marked()));
             }
         });
         return sizes;

@@ -1,6 +1,5 @@
 package io.millrace.broker.metadata.topic;
 
-import io.millrace.replication.PlannedLoss;
 import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.broker.metadata.image.Topic;
@@ -14,6 +13,7 @@ import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.protocol.Faults;
+import io.millrace.replication.PlannedLoss;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import java.util.Map;

@@ -10,18 +10,27 @@ import { link } from '../router.js';
 import { html } from '../view.js';
 import { positionFields, positionOf } from './position.js';
 
-/** @param {Api.ResetResult} result */
-const distance = ({ before, after }) => Number(after) - Number(before);
+/**
+ * A coordinator of an earlier release returns only the offsets.
+ * @param {Api.ResetResult} result
+ */
+const distance = ({ records, before, after }) => Number(records ?? Number(after) - Number(before));
+
+/** @param {Api.ResetResult[]} results */
+const finishedNote = (results) =>
+  results.some((result) => result.repeatsFinished) ? ' Later records that the group has already finished are delivered again.' : '';
 
 /** @param {Api.ResetResult[]} results */
 function resetEffect(results) {
   const skipped = sum(results, (result) => Math.max(0, distance(result)));
   const repeated = sum(results, (result) => Math.max(0, -distance(result)));
-  const changes = [skipped && `skips ${plural(skipped, 'record')}`, repeated && `reads ${plural(repeated, 'record')} again`].filter(
-    Boolean,
-  );
+  const isMoved = results.some(({ before, after }) => before !== after);
+  const changes = [
+    skipped && `skips up to ${plural(skipped, 'record')}`,
+    repeated && `reads up to ${plural(repeated, 'record')} again`,
+  ].filter(Boolean);
   return [
-    `The group ${changes.join(' and ') || 'stays where it is'}.`,
+    `The group ${changes.join(' and ') || (isMoved ? 'skips no stored record' : 'stays where it is')}.${finishedNote(results)}`,
     table(results, {
       id: 'reset',
       label: 'Offsets before and after',
@@ -29,7 +38,7 @@ function resetEffect(results) {
         { name: 'Partition', value: ({ topic, partition }) => `${topic}/${partition}`, style: 'title' },
         numeric('Before', (result) => result.before),
         numeric('After', (result) => result.after),
-        numeric('Change', distance, (change) => `${change > 0 ? '+' : ''}${count(change)}`),
+        numeric('Records', distance, (change) => `${change > 0 ? '+' : ''}${count(change)}`),
       ],
     }),
   ];
@@ -37,6 +46,16 @@ function resetEffect(results) {
 
 /** @param {Api.Request<'Group.ResetGroup'>} request */
 const reset = async (request) => checked((await call('Group.ResetGroup', request)).results);
+
+/**
+ * Applies the offsets of a dry run, so that records that have arrived since then are not skipped.
+ * @type {(group: string, planned: Api.ResetResult[]) => Promise<void>}
+ */
+async function resetTo(group, planned) {
+  for (const [topic, results] of Map.groupBy(planned, (result) => result.topic)) {
+    await reset({ group, topic, offsets: Object.fromEntries(results.map(({ partition, after }) => [partition, after])) });
+  }
+}
 
 /** @type {(group: string, topics: string[]) => Action} */
 export const resetGroup = (group, topics) => ({
@@ -57,7 +76,11 @@ export const resetGroup = (group, topics) => ({
     return {
       effect: resetEffect(planned),
       command: command('group reset', [group], { topic: values.topic, partitions: values.partition, to: argument, yes: skips }),
-      run: async () => `Reset ${plural((await reset(request)).length, 'partition')}.`,
+      async run() {
+        // A group that is reset to the start follows it while records expire, which an offset would not do.
+        await (values.point === 'start' ? reset(request) : resetTo(group, planned));
+        return `Reset ${plural(planned.length, 'partition')}.`;
+      },
     };
   },
 });
@@ -77,9 +100,10 @@ export const skipRecord = (group, { topic, partition, position }) => ({
     if (!record) throw new Error('No committed record follows the offset of the group.');
     const offset = nextOffset(record.offset);
     const request = { group, topic, partitions: [partition], point: { offset } };
+    const planned = await reset({ ...request, dryRun: true });
     return {
       effect: [
-        `${group} skips 1 record, and continues at offset ${count(offset)}. The record stays in the topic.`,
+        `${group} skips 1 record, and continues at offset ${count(offset)}. The record stays in the topic.${finishedNote(planned)}`,
         properties([
           ['Offset', count(record.offset)],
           ['Key', html`<code>${preview(record.key, record.decodedKey)}</code>`],

@@ -3,29 +3,11 @@ import { byteLength, toBase64, toText } from '../api/bytes.js';
 import { call, checked } from '../api/client.js';
 import { command, curl, quote } from '../api/command.js';
 import { parseFields } from '../api/fields.js';
+import { encodeJson, writingSchema } from '../api/schemas.js';
+import { headerLine, isEditable, parseHeaders, withLineEnds } from '../api/typed.js';
 import { bytes, some } from '../format.js';
 import { link } from '../router.js';
 import { html } from '../view.js';
-
-/** @type {(text: string) => Api.RecordHeader[]} */
-const parseHeaders = (text) =>
-  text
-    .split('\n')
-    .filter((line) => line.trim())
-    .map((line) => {
-      const colon = line.indexOf(':');
-      if (colon < 1) throw new Error(`Invalid header "${line}": expected name: value.`);
-      return { key: line.slice(0, colon).trim(), value: toBase64(line.slice(colon + 1).trim()) };
-    });
-
-/** @param {Api.RecordHeader} header */
-const headerLine = ({ key, value }) => `${key}: ${toText(value)}`;
-
-/**
- * Whether a header survives being edited as a line of text.
- * @param {Api.RecordHeader} header
- */
-const isEditable = (header) => /^[^:\s]+$/.test(header.key) && /^\S(.*\S)?$/.test(toText(header.value) ?? '');
 
 /** @type {(topic: string, record: Api.PublishRecord) => string} */
 function produceCommand(topic, record) {
@@ -35,20 +17,31 @@ function produceCommand(topic, record) {
   if (!(isTombstone ? key : value) || key === undefined || !separator || /[\r\n]/.test(key + value) || !record.headers.every(isEditable)) {
     return curl('Produce.Publish', { topic, records: [record] });
   }
-  const header = record.headers.map((each) => `${each.key}=${toText(each.value)}`);
+  const header = record.headers.map(headerLine);
   if (isTombstone) return command('produce', [topic], { tombstone: key, partition: record.partition, header });
   const flags = { format: 'lines', 'key-separator': key && separator, partition: record.partition, header };
   return `printf '%s\\n' ${quote(`${key && key + separator}${value}`)} | ${command('produce', [topic], flags)}`;
 }
 
 /**
- * Binary parts of `original` cannot be edited, and are published unchanged.
+ * The parts of `original` that are not edited keep their bytes. Binary ones cannot be edited.
  * @type {(topic: string, original?: StoredRecord) => Action}
  */
 export function publishRecord(topic, original) {
-  const [key, value] = [toText(original?.key), toText(original?.value)];
-  const kept = original?.headers.filter((header) => !isEditable(header)) ?? [];
-  const hasBinary = key === undefined || value === undefined || kept.length > 0;
+  const [key, value] = [toText(original?.key), original?.decodedValue?.json || toText(original?.value)];
+  const headers = original?.headers ?? [];
+  const hasBinary = key === undefined || value === undefined || !headers.every(isEditable);
+  let hasSchema = false;
+
+  /** @type {(part: 'key' | 'value', text: string, isPlain: boolean, decoded?: Api.DecodedData) => Promise<{stored?: string, note?: string}>} */
+  async function encode(part, text, isPlain, decoded) {
+    if (part === 'key' && !text) return {};
+    const schema = isPlain ? undefined : await writingSchema(`${topic}-${part}`, decoded);
+    if (!schema) return { stored: toBase64(text) };
+    hasSchema = true;
+    return { stored: await encodeJson(schema, text, part), note: `The ${part} is encoded with schema ${schema.id}.` };
+  }
+
   return {
     label: original ? 'Edit and publish again' : 'Publish',
     title: `Publish to ${topic}`,
@@ -56,8 +49,9 @@ export function publishRecord(topic, original) {
     rights: [['write', 'topic', topic]],
     fields: [
       { name: 'key', label: 'Key', value: key, half: true, when: () => key !== undefined },
-      { name: 'partition', label: 'Partition', type: 'number', placeholder: 'by key', half: true },
+      { name: 'partition', label: 'Partition', type: 'number', placeholder: original ? 'the same, or by a new key' : 'by key', half: true },
       { name: 'value', label: 'Value', type: 'textarea', rows: 5, value, when: ({ tombstone }) => !tombstone && value !== undefined },
+      { name: 'plain', label: 'Without the schema', type: 'checkbox', hint: 'Stores the text as it is.', when: () => hasSchema },
       {
         name: 'tombstone',
         label: 'Tombstone',
@@ -69,28 +63,40 @@ export function publishRecord(topic, original) {
         name: 'headers',
         label: 'Headers',
         type: 'textarea',
-        placeholder: 'name: value',
-        value: original?.headers.filter(isEditable).map(headerLine).join('\n'),
+        placeholder: 'name=value',
+        value: headers.filter(isEditable).map(headerLine).join('\n'),
       },
     ],
-    plan(values) {
+    async plan(values) {
       if (!original && !values.key && !values.value && !values.headers) return undefined;
-      const newValue = value === undefined ? original?.value : toBase64(values.value);
+      const text = withLineEnds(values.value, value ?? '');
+      const keepsKey = values.key === (key ?? '');
+      const keepsValue = original?.value !== undefined && text === (value ?? '');
+      const newKey = keepsKey ? { stored: original?.key } : await encode('key', values.key, !!values.plain);
+      const newValue =
+        keepsValue || values.tombstone ? { stored: original?.value } : await encode('value', text, !!values.plain, original?.decodedValue);
+      const partition = values.partition ? Number(values.partition) : keepsKey ? original?.partition : undefined;
       const record = {
-        key: values.key === (key ?? '') ? original?.key : toBase64(values.key) || undefined,
-        value: values.tombstone ? undefined : newValue,
-        partition: values.partition ? Number(values.partition) : undefined,
-        headers: [...parseHeaders(values.headers), ...kept],
+        key: newKey.stored,
+        value: values.tombstone ? undefined : newValue.stored,
+        partition,
+        headers: parseHeaders(values.headers, headers),
       };
+      const content = values.tombstone ? '1 tombstone' : `1 record of ${bytes(byteLength(record.value))}`;
       return {
-        effect:
-          `Appends ${values.tombstone ? '1 tombstone' : `1 record of ${bytes(byteLength(record.value))}`} to ${topic}.` +
-          (hasBinary ? ' The binary parts of the original are copied unchanged.' : ''),
+        effect: [
+          `Appends ${content} to ${partition === undefined ? '' : `partition ${partition} of `}${topic}.`,
+          newKey.note,
+          newValue.note,
+          hasBinary && 'The binary parts of the original are copied unchanged.',
+        ]
+          .filter(Boolean)
+          .join(' '),
         command: produceCommand(topic, record),
         async run() {
-          const [{ partition, offset, duplicate }] = checked((await call('Produce.Publish', { topic, records: [record] })).results);
-          const place = link(['record', topic, partition, offset], `partition ${partition} at offset ${offset}`);
-          return html`${duplicate ? 'Not stored: the same message id is' : 'Stored'} in ${place}.`;
+          const [stored] = checked((await call('Produce.Publish', { topic, records: [record] })).results);
+          const place = link(['record', topic, stored.partition, stored.offset], `partition ${stored.partition} at offset ${stored.offset}`);
+          return html`${stored.duplicate ? 'Not stored: the same message id is' : 'Stored'} in ${place}.`;
         },
       };
     },

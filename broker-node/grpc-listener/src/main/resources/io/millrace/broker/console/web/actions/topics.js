@@ -2,8 +2,8 @@
 import { call, checked, required } from '../api/client.js';
 import { command } from '../api/command.js';
 import { requireRight } from '../api/session.js';
-import { TOPIC_SETTINGS, describeTopic, retention, settingText } from '../api/topics.js';
-import { bytes, periodInput, plural, sizeInput, some, sum } from '../format.js';
+import { TOPIC_SETTINGS, describeTopic, inactiveValue, retention, settingText, valueText } from '../api/topics.js';
+import { periodInput, plural, sizeInput, some } from '../format.js';
 import { positionFields, positionOf } from './position.js';
 
 /** @type {Action} */
@@ -45,12 +45,36 @@ export const createTopic = {
 /** @param {string} text */
 const settingValue = (text) => (text.trim() === 'unlimited' ? '-1' : text.trim());
 
+/**
+ * Names the groups and queues that lose records in the broker's dry run.
+ * @param {Api.PlanDeletionResponse} plan
+ */
+const readersText = ({ groups, queues, hasUnnamed }) =>
+  (groups.length ? ` These groups lose unread records: ${some(groups)}.` : '') +
+  (queues.length ? ` These queues lose messages: ${some(queues)}.` : '') +
+  (hasUnnamed ? ' Groups or queues that cannot be named here may lose records.' : '');
+
+/** @param {Api.PlanDeletionResponse} plan */
+function expiryText(plan) {
+  const effects = [
+    Number(plan.records) && `Permanently deletes up to ${plural(plan.records, 'record')} now.${readersText(plan)}`,
+    Number(plan.compactedRecords) && `Of ${plural(plan.compactedRecords, 'record')}, compaction keeps only the latest of each key.`,
+  ];
+  return effects.filter(Boolean).join(' ') || 'No record is deleted now.';
+}
+
+/** @type {(topic: Api.TopicDescription, key: string) => string} */
+function inputText(topic, key) {
+  const value = inactiveValue(topic, key) ?? topic.effectiveConfig[key];
+  return value === '-1' ? 'unlimited' : settingText(key, value, [periodInput, sizeInput]);
+}
+
 /** @type {(topic: Api.TopicDescription, key: string) => Action} */
-export const editSetting = ({ name, effectiveConfig, config }, key) => ({
+export const editSetting = (topic, key) => ({
   label: 'Edit',
   title: `Edit ${key}`,
   submit: 'Save',
-  rights: [['alter_configs', 'topic', name]],
+  rights: [['alter_configs', 'topic', topic.name]],
   danger: /^(retention|retain|cleanup)\./.test(key),
   fields: [
     {
@@ -58,19 +82,21 @@ export const editSetting = ({ name, effectiveConfig, config }, key) => ({
       label: 'Value',
       required: true,
       options: TOPIC_SETTINGS[key]?.options,
-      value: effectiveConfig[key] === '-1' ? 'unlimited' : settingText(key, effectiveConfig[key], [periodInput, sizeInput]),
+      value: inputText(topic, key),
       hint: `${TOPIC_SETTINGS[key]?.about ?? ''} ${settingText(key, '', [() => 'For example 90s or 7d.', () => 'For example 64KiB or 10GB.'])}`,
       when: ({ reset }) => !reset,
     },
-    { name: 'reset', label: 'Use the default', type: 'checkbox', when: () => key in config },
+    { name: 'reset', label: 'Use the default', type: 'checkbox', when: () => key in topic.config },
   ],
   async plan({ value, reset }) {
+    const { name } = topic;
     const request = reset ? { name, reset: [key] } : { name, set: { [key]: settingValue(value) } };
     const after = required((await call('Admin.AlterTopicConfig', { ...request, validateOnly: true })).topic);
+    const expiry = this.danger && expiryText(await call('Admin.PlanDeletion', { alter: request }));
     return {
       effect:
-        `Changes ${key} from ${settingText(key, effectiveConfig[key])} to ${settingText(key, after.effectiveConfig[key])}.` +
-        (this.danger ? ' Records that the new value does not retain are deleted permanently.' : ''),
+        `Changes ${key} from ${valueText(topic, key)} to ${valueText(after, key)}.` +
+        (expiry ? ` Retention afterwards: ${retention(after)}. ${expiry}` : ''),
       command: command('topic alter', [name], reset ? { reset: key } : { set: `${key}=${settingValue(value)}` }),
       run: () => call('Admin.AlterTopicConfig', request).then(() => `Changed ${key}.`),
     };
@@ -93,29 +119,6 @@ export const addPartitions = ({ name, partitionCount }) => ({
   },
 });
 
-/** The number of groups that the preview of a trim checks. */
-const MAX_CHECKED_GROUPS = 20;
-
-/**
- * Returns a sentence about the groups that have not read up to the new log starts.
- * @type {(topic: string, starts: {partition: number, logStart: string}[]) => Promise<string>}
- */
-async function groupsBehind(topic, starts) {
-  const { groups } = await call('Group.ListGroups', { withLag: true });
-  const lagging = groups.filter(({ lag }) => lag?.topics.some((one) => one.topic === topic && Number(one.records) > 0));
-  const checkedGroups = lagging.slice(0, MAX_CHECKED_GROUPS);
-  const described = await Promise.all(checkedGroups.map(({ name }) => call('Group.DescribeGroup', { group: name })));
-  const startOf = new Map(starts.map(({ partition, logStart }) => [partition, Number(logStart)]));
-  const isPassed = (/** @type {Api.GroupPartition} */ row) =>
-    row.topic === topic && Number(row.lagRecords) > 0 && Number(row.position) < (startOf.get(row.partition) ?? 0);
-  const behind = checkedGroups.filter((_, index) => described[index].partitions.some(isPassed)).map(({ name }) => name);
-  const unchecked = lagging.length - checkedGroups.length;
-  return (
-    (behind.length ? ` These groups lose unread records: ${some(behind)}.` : '') +
-    (unchecked ? ` The topic has ${plural(unchecked, 'further group')} with lag.` : '')
-  );
-}
-
 /** @type {(topic: Api.TopicDescription) => Action} */
 export const trimTopic = ({ name, partitionCount }) => ({
   label: 'Trim',
@@ -135,11 +138,9 @@ export const trimTopic = ({ name, partitionCount }) => ({
       (await call('Fetch.ListOffsets', { queries: numbers.map((partition) => ({ topic: name, partition, point })) })).answers,
     );
     const partitions = answers.map(({ offset }, index) => ({ partition: numbers[index], logStart: offset }));
-    const records = sum(answers, ({ offset, logStart, skippedBefore }) => Number(offset) - Number(logStart) - Number(skippedBefore));
+    const plan = await call('Admin.PlanDeletion', { trim: { name, partitions } });
     return {
-      effect:
-        `Permanently deletes up to ${plural(records, 'record')} from ${plural(numbers.length, 'partition')}, even if a group or queue has not consumed them.` +
-        (await groupsBehind(name, partitions)),
+      effect: `Permanently deletes up to ${plural(plan.records, 'record')} from ${plural(numbers.length, 'partition')}.${readersText(plan)}`,
       command: command('topic trim', [name], { before: argument, partitions: values.partition }),
       run: () => call('Admin.TrimTopic', { name, partitions }).then(() => `Trimmed ${name}.`),
     };
@@ -154,15 +155,15 @@ export const deleteTopic = (name) => ({
   danger: true,
   confirm: name,
   async plan() {
-    const [{ partitions }, { queues }] = await Promise.all([describeTopic({ name }), call('Queue.ListQueues', {})]);
-    const own = queues.filter(({ topic }) => topic === name).map(({ queue }) => queue);
+    const [{ partitionCount }, { records, queues, hasUnnamed }] = await Promise.all([
+      describeTopic({ name, withoutBounds: true, maxPartitions: 1 }),
+      call('Admin.PlanDeletion', { delete: { name } }),
+    ]);
+    const deleted = [some(queues), hasUnnamed && 'those that you may not see'].filter(Boolean).join(', and ');
     return {
       effect:
-        `Permanently deletes ${plural(
-          sum(partitions, (each) => each.records),
-          'record',
-        )} (${bytes(sum(partitions, (each) => each.bytes))})` +
-        ` in ${plural(partitions.length, 'partition')}.${own.length ? ` Its queues are deleted too: ${some(own)}.` : ''}`,
+        `Permanently deletes up to ${plural(records, 'record')} in ${plural(partitionCount, 'partition')}.` +
+        (deleted ? ` Its queues are deleted too: ${deleted}.` : ''),
       command: command('topic delete', [name]),
       run: () => call('Admin.DeleteTopic', { name }).then(() => `Deleted topic ${name}.`),
       next: ['topics'],

@@ -48,19 +48,22 @@ export function hexDump(base64, lineBytes) {
   return lines.join('\n');
 }
 
+/** @param {string} text */
+const onOneLine = (text) => text.replace(/\r\n?|\n/g, '↵');
+
 /**
  * Returns the beginning, on one line.
  * @param {string | undefined} base64
  * @param {Api.DecodedData} [decoded]
  */
 export function preview(base64, decoded) {
-  if (decoded?.json) return decoded.json.slice(0, PREVIEW_LENGTH) + (decoded.json.length > PREVIEW_LENGTH ? '…' : '');
+  if (decoded?.json) return onOneLine(decoded.json.slice(0, PREVIEW_LENGTH)) + (decoded.json.length > PREVIEW_LENGTH ? '…' : '');
   if (!base64) return base64 === undefined ? '–' : '(empty)';
   const raw = fromBase64(base64.slice(0, (PREVIEW_LENGTH / 3) * 4));
   const isCut = byteLength(base64) > PREVIEW_LENGTH;
   const text = new TextDecoder().decode(raw, { stream: isCut });
   if (CONTROL.test(text) || text.includes('\ufffd')) return `0x ${hex(raw.subarray(0, 24))}${raw.length > 24 ? ' …' : ''}`;
-  return text.replace(/\s+/g, ' ') + (isCut ? '…' : '');
+  return onOneLine(text) + (isCut ? '…' : '');
 }
 
 /** @param {string} base64 */
@@ -72,7 +75,7 @@ export const textOrHex = (base64) => toText(base64) ?? `0x${hex(fromBase64(base6
  */
 export function keyPreview({ key, decodedKey }) {
   if (!key) return preview(key);
-  const whole = byteLength(key) > PREVIEW_LENGTH ? preview(key, decodedKey) : decodedKey?.json || textOrHex(key);
+  const whole = byteLength(key) > PREVIEW_LENGTH ? preview(key, decodedKey) : onOneLine(decodedKey?.json || textOrHex(key));
   const half = KEY_PREVIEW_LENGTH / 2;
   return whole.length > KEY_PREVIEW_LENGTH ? `${whole.slice(0, half - 1)}…${whole.slice(-half)}` : whole;
 }
@@ -102,23 +105,34 @@ export function indented(tokens) {
 }
 
 /**
- * Follows a path. With `joinsNames`, the names "log" and "level" also find the field "log.level".
- * @type {(value: unknown, names: string[], joinsNames: boolean) => unknown}
+ * Returns the values at a path, as the broker's search finds them. Unless the path is exact, the names "log" and "level" also
+ * find the field "log.level", and a name applies to each element of an array.
+ * @type {(value: unknown, names: string[], isExact: boolean) => unknown[]}
  */
-function valueAt(value, names, joinsNames) {
-  if (!names.length) return value;
-  if (!(value instanceof Object)) return undefined;
-  for (let used = 1; used <= (joinsNames ? names.length : 1); used++) {
-    const name = names.slice(0, used).join('.');
-    const found = Object.hasOwn(value, name) ? valueAt(Reflect.get(value, name), names.slice(used), joinsNames) : undefined;
-    if (found !== undefined) return found;
-  }
-  return undefined;
+function valuesAt(value, names, isExact) {
+  if (!names.length) return [value];
+  if (!(value instanceof Object)) return [];
+  if (names[0] === '*') return Object.values(value).flatMap((child) => valuesAt(child, names.slice(1), isExact));
+  if (Array.isArray(value) && !/^\d+$/.test(names[0])) return isExact ? [] : value.flatMap((item) => valuesAt(item, names, isExact));
+  return names.slice(0, isExact ? 1 : undefined).flatMap((_, last) => {
+    const name = names.slice(0, last + 1).join('.');
+    return Object.hasOwn(value, name) ? valuesAt(Reflect.get(value, name), names.slice(last + 1), isExact) : [];
+  });
 }
 
 /**
+ * Converts the brackets of JSONPath and jq to dots.
+ * @param {string} path
+ */
+const withDots = (path) =>
+  path
+    .replace(/\.?\[(?:(\d+)|'([^']*)'|"([^"]*)"|\*?)\]/g, (_, index, single, double) => `.${index ?? single ?? double ?? '*'}`)
+    .replace(/^\$?\./, '');
+
+/**
+ * Separates several values with commas.
  * @param {StoredRecord} record
- * @param {string} path a JSON pointer, or names with dots between them
+ * @param {string} path as in the condition of a search
  * @returns {string | undefined}
  */
 export function jsonField({ value, decodedValue }, path) {
@@ -126,8 +140,10 @@ export function jsonField({ value, decodedValue }, path) {
   const exact = jsonTokens(decodedValue?.json || toText(value))
     ?.map((token) => (/^-?[\d.]{16}/.test(token) ? `"${token}"` : token))
     .join('');
-  const isPointer = path.startsWith('/');
+  const root = exact && JSON.parse(exact);
   const unescaped = (/** @type {string} */ name) => name.replaceAll('~1', '/').replaceAll('~0', '~');
-  const found = valueAt(exact && JSON.parse(exact), isPointer ? path.split('/').slice(1).map(unescaped) : path.split('.'), !isPointer);
-  return typeof found === 'string' ? found : JSON.stringify(found);
+  const found = path.startsWith('/')
+    ? valuesAt(root, path.split('/').slice(1).map(unescaped), true)
+    : [...new Set([path, withDots(path)])].flatMap((each) => valuesAt(root, each.split('.'), false));
+  return found.length ? onOneLine(found.map((each) => (typeof each === 'string' ? each : JSON.stringify(each))).join(', ')) : undefined;
 }

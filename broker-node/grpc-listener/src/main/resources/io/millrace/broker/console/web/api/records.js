@@ -1,5 +1,5 @@
-// Reads single records, and pages backwards from the end of a topic.
-import { stream } from './client.js';
+// Reads single records and all matches of a search, and pages backwards from the end of a topic.
+import { required, stream } from './client.js';
 
 /** @import { Options } from './client.js' */
 
@@ -34,12 +34,27 @@ export const firstRecord = async (topic, range, options) => (await searchOnce({ 
 
 /** @type {(topic: string, place: {partition: number, offset: string}, options?: Options) => Promise<Api.SubscribedRecord>} */
 export async function readRecord(topic, { partition, offset }, options) {
+  if (!Number.isInteger(partition) || !/^\d+$/.test(offset)) throw new Error('Invalid address. The partition and the offset must be numbers.');
   const record = await firstRecord(topic, { partition, from: offset, to: nextOffset(offset) }, options);
   if (!record)
     throw new Error(
       `Partition ${partition} has no committed record at offset ${offset}. It may have expired, or been compacted or erased.`,
     );
   return record;
+}
+
+/**
+ * Yields all responses of a search, whose limits only divide it into calls.
+ * @param {Api.Request<'Fetch.Search'>} request
+ * @param {Options} options
+ */
+export async function* searchToEnd(request, options) {
+  let { ranges } = request;
+  do {
+    let last;
+    for await (last of stream('Fetch.Search', { ...request, ranges }, options)) yield last;
+    ranges = required(last).remaining;
+  } while (ranges.length);
 }
 
 /**

@@ -1,6 +1,6 @@
 // Reads the schema registry, and lays out the text of a schema.
-import { indented, jsonTokens } from './bytes.js';
-import { call, required } from './client.js';
+import { indented, jsonTokens, toBase64 } from './bytes.js';
+import { call, hasCode, required } from './client.js';
 
 /** @import { Options } from './client.js' */
 /** @typedef {Awaited<ReturnType<typeof describeSchema>>} Schema */
@@ -42,4 +42,30 @@ export async function describeSchema(request, options) {
   const { type, text, references } = required(schema);
   const tokens = jsonTokens(text);
   return { ...place, type, references, lines: tokens ? jsonLines(tokens) : text.trimEnd().split(/\r?\n/) };
+}
+
+/**
+ * Returns the schema of a decoded key or value, or else the latest one of the subject, if the user can see one.
+ * @param {string} subject
+ * @param {Api.DecodedData} [decoded]
+ */
+export async function writingSchema(subject, decoded) {
+  try {
+    const { id, schema } = await call('Schema.DescribeSchema', decoded?.json ? { id: decoded.schemaId } : { subject });
+    return { id, message: schema?.type === 'PROTOBUF' ? decoded?.typeName : undefined };
+  } catch (error) {
+    if (!decoded?.json && hasCode(error, 'UNKNOWN_SCHEMA', 'NOT_AUTHORIZED')) return undefined;
+    throw error;
+  }
+}
+
+/**
+ * Returns Base64. A text that is not JSON stands for that string.
+ * @type {(schema: {id: number, message?: string}, text: string, noun: string) => Promise<string>}
+ */
+export async function encodeJson(schema, text, noun) {
+  const json = /^\s*["[{]/.test(text) || jsonTokens(`[${text || ','}]`) ? text : JSON.stringify(text);
+  const [{ encoded, error, warning }] = (await call('Schema.EncodeValues', { ...schema, values: [toBase64(json)] })).values;
+  if (encoded === undefined || warning) throw new Error(`The ${noun} does not match schema ${schema.id}: ${error || warning}`);
+  return encoded;
 }

@@ -44,6 +44,20 @@ export function settingText(key, value, [ofMillis, ofBytes] = [period, size]) {
   return key.endsWith('.bytes') ? ofBytes(value) : value;
 }
 
+/**
+ * Returns the value that is stored for a retention limit, if the cleanup policy ignores it.
+ * @type {(topic: Api.TopicDescription, key: string) => string | undefined}
+ */
+export const inactiveValue = ({ config, effectiveConfig }, key) =>
+  key.startsWith('retention.') && !effectiveConfig['cleanup.policy']?.includes('delete') ? config[key] : undefined;
+
+/** @type {(topic: Api.TopicDescription, key: string) => string} */
+export function valueText(topic, key) {
+  const inactive = inactiveValue(topic, key);
+  if (inactive === undefined) return settingText(key, topic.effectiveConfig[key]);
+  return `${settingText(key, inactive)} (inactive until cleanup.policy includes delete)`;
+}
+
 /** @param {Api.TopicDescription} topic */
 export function retention({ effectiveConfig: config }) {
   const policy = config['cleanup.policy'];
@@ -62,7 +76,7 @@ export const describeTopic = async (request, options) => required((await call('A
  * @type {(contains: string, hidden: Set<string>, wanted: number, options: Options) => Promise<{topics: Api.TopicDescription[], total: number}>}
  */
 export async function listTopics(contains, hidden, wanted, options) {
-  const hiddenMatches = [...hidden].filter((name) => name.includes(contains)).length;
+  const hiddenMatches = [...hidden].filter((name) => name.toLowerCase().includes(contains.toLowerCase())).length;
   const pageSize = Math.min(MAX_PAGE, wanted + hiddenMatches);
   const topics = [];
   for (let after = ''; ;) {

@@ -31,9 +31,9 @@ function copyWithoutTls(text) {
   if (!isCopied) throw new Error('The browser refused to copy.');
 }
 
-/** @type {(name: string, text: string) => void} */
-export function download(name, text) {
-  const href = URL.createObjectURL(new Blob([text], { type: 'application/octet-stream' }));
+/** @type {(name: string, content: string | Blob) => void} */
+export function download(name, content) {
+  const href = URL.createObjectURL(new Blob([content], { type: 'application/octet-stream' }));
   Object.assign(document.createElement('a'), { href, download: name }).click();
   URL.revokeObjectURL(href);
 }

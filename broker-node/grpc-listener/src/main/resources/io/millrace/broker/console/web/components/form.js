@@ -1,5 +1,6 @@
 // Renders form fields from their descriptions.
 import { reload } from '../api/poll.js';
+import { timeInput } from '../format.js';
 import { param, setParams } from '../router.js';
 import { html, inputOf, live, nothing, repeat, update, when } from '../view.js';
 
@@ -71,27 +72,34 @@ export const inputs = (form, fields, values, onChange) =>
   );
 
 /**
- * A form that asks a question. Submitting it writes its values to the address.
+ * A form that asks a question. Submitting it writes its values to the address, with times in UTC so that it can be shared.
  * @param {Field[]} fields
  */
 export function queryForm(fields) {
   /** @type {() => Values} */
   const submitted = () => Object.fromEntries(fields.map((field) => [field.name, param(field.name) || defaultOf(field)]));
+  const times = fields.filter(({ type }) => type === 'datetime-local').map(({ name }) => name);
+  const typed = () => ({ ...submitted(), ...Object.fromEntries(times.map((name) => [name, timeInput(param(name))])) });
   let seen = '';
-  let draft = submitted();
+  let draft = typed();
 
   /** @param {Values} params */
   function submit(params) {
     const before = location.hash;
-    setParams({ ...effective(fields, draft), ...params });
+    const values = effective(fields, draft);
+    for (const name of times.filter((each) => values[each])) {
+      // A local time is ambiguous when the clocks go back, so one that was not edited keeps its meaning.
+      values[name] = new Date(values[name] === timeInput(param(name)) ? param(name) : values[name]).toISOString();
+    }
+    setParams({ ...values, ...params }, true);
     if (location.hash === before) reload();
   }
 
   /** @type {(buttons: Content, params?: Values) => Content} */
   function view(buttons, params = {}) {
     if (seen !== JSON.stringify(submitted())) {
-      draft = submitted();
-      seen = JSON.stringify(draft);
+      draft = typed();
+      seen = JSON.stringify(submitted());
     }
     const onSubmit = (/** @type {Event} */ event) => {
       event.preventDefault();

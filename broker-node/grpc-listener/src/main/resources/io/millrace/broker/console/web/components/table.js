@@ -70,7 +70,7 @@ export const filtered = (rows, text) => {
 };
 
 /**
- * Unknown values come last in both directions.
+ * Unknown values come last in both directions, and numbers before texts.
  * @type {<Row>(rows: Row[], columns: Column<Row>[], order: string) => Row[]}
  */
 const sorted = (rows, columns, order) => {
@@ -83,6 +83,7 @@ const sorted = (rows, columns, order) => {
     .sort(
       ({ key: a }, { key: b }) =>
         isUnknown(a) - isUnknown(b) ||
+        Number(typeof a === 'string') - Number(typeof b === 'string') ||
         sign * (typeof a === 'number' && typeof b === 'number' ? a - b : COLLATOR.compare(String(a), String(b))),
     )
     .map(({ row }) => row);

@@ -1,66 +1,35 @@
-// Records as a table or a file, and the page of a single record.
+// Records as a table, and the page of a single record.
 import { publishRecord } from '../actions/publish.js';
-import { jsonField, keyPreview, toText } from '../api/bytes.js';
+import { jsonField, keyPreview } from '../api/bytes.js';
 import { poll } from '../api/poll.js';
 import { isTruncated, placeOf, readRecord } from '../api/records.js';
-import { download } from '../components/clipboard.js';
 import { button } from '../components/dialog.js';
 import { heading, loaded } from '../components/parts.js';
 import { VALUE_COLUMN, recordViewer } from '../components/record.js';
 import { numeric, table } from '../components/table.js';
-import { toast } from '../components/toast.js';
 import { count, preciseTime } from '../format.js';
 import { link, param, path } from '../router.js';
 import { html, when } from '../view.js';
-
-/** @type {(name: string, base64: string | undefined) => Record<string, string | null>} */
-function exported(name, base64) {
-  if (base64 === undefined) return { [name]: null };
-  const text = toText(base64);
-  return text === undefined ? { [`${name}Base64`]: base64 } : { [name]: text };
-}
-
-/**
- * The JSON is copied as text, because parsing it would round long numbers.
- * @type {(name: string, decoded: Api.DecodedData | undefined) => string}
- */
-const decodedMember = (name, decoded) => (decoded?.json ? `,"${name}":${decoded.json.replace(/[\r\n]/g, '')}` : '');
-
-/** @param {StoredRecord} record */
-function exportedLine({ partition, offset, timestampMillis, key, value, headers, decodedKey, decodedValue }) {
-  const stored = JSON.stringify({
-    partition,
-    offset: Number(offset),
-    timestamp: Number(timestampMillis),
-    ...exported('key', key),
-    ...exported('value', value),
-    headers: headers.map((header) => ({ key: header.key, ...exported('value', header.value) })),
-  });
-  return `${stored.slice(0, -1)}${decodedMember('decodedKey', decodedKey)}${decodedMember('decodedValue', decodedValue)}}\n`;
-}
-
-/** @type {(topic: string, records: StoredRecord[]) => Promise<void>} */
-async function downloadRecords(topic, records) {
-  const lines = [];
-  for (const listed of records) lines.push(exportedLine(isTruncated(listed) ? await readRecord(topic, listed) : listed));
-  download(`${topic}.ndjson`, lines.join(''));
-}
-
-/** @type {(topic: string, records: StoredRecord[]) => Content} */
-export const downloadButton = (topic, records) =>
-  when(
-    records.length,
-    () => html`
-  <button type="button" @click=${() => downloadRecords(topic, records).catch((error) => toast(`Failed to download. ${error.message}`))}>Download NDJSON</button>`,
-  );
+import { downloadButton } from './record-download.js';
 
 /** @type {(topic: string, record: StoredRecord) => Content} */
 const viewer = (topic, record) =>
   recordViewer(
     topic,
     record,
-    when(!record.valueBytes, () => button(publishRecord(topic, record))),
+    when(!isTruncated(record), () => button(publishRecord(topic, record))),
   );
+
+/** @type {(name: string) => Column<StoredRecord>} */
+const jsonColumn = (name) => ({
+  name,
+  value(record) {
+    const text = jsonField(record, name);
+    return text && /^-?\d+(\.\d+)?(e[+-]?\d+)?$/i.test(text) ? Number(text) : text;
+  },
+  cell: (record) => jsonField(record, name),
+  style: 'data',
+});
 
 /** @type {(topic: string, records: StoredRecord[], ifEmpty: string) => Content} */
 export const recordTable = (topic, records, ifEmpty) =>
@@ -78,7 +47,7 @@ export const recordTable = (topic, records, ifEmpty) =>
         .split(',')
         .map((name) => name.trim())
         .filter(Boolean)
-        .map((name) => ({ name, value: (/** @type {StoredRecord} */ record) => jsonField(record, name), style: 'data' })),
+        .map(jsonColumn),
       VALUE_COLUMN,
     ],
   });
@@ -96,7 +65,7 @@ export function recordPage(topic, signal) {
     return html`
       ${heading(`Record ${count(offset)}`, {
         parent: 'Topics',
-        about: html`Partition ${partition} of ${link(['topic', topic])} · ${following}`,
+        about: html`Partition ${count(partition)} of ${link(['topic', topic])} · ${following}`,
         actions: when(record.value, (found) => downloadButton(topic, [found])),
       })}
       ${loaded(record, (found) => viewer(topic, found))}`;

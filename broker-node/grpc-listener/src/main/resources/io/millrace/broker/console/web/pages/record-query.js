@@ -4,6 +4,7 @@ import { command } from '../api/command.js';
 import { KEY_FORMATS, encodeKey } from '../api/keys.js';
 import { LISTED_VALUE_BYTES, PAGE_RECORDS } from '../api/records.js';
 import { describeTopic } from '../api/topics.js';
+import { headerParts, nameAndValue } from '../api/typed.js';
 import { notice } from '../components/parts.js';
 import { TIME_ZONE, plural } from '../format.js';
 import { when } from '../view.js';
@@ -44,7 +45,7 @@ export const SEARCH_FIELDS = [
     ],
   },
   { name: 'since', label: `Since (${TIME_ZONE})`, type: 'datetime-local', when: ({ range }) => range === 'time' },
-  { name: 'until', label: 'Until', type: 'datetime-local', when: ({ range }) => range === 'time' },
+  { name: 'until', label: 'Until (exclusive)', type: 'datetime-local', when: ({ range }) => range === 'time' },
   { name: 'from', label: 'From offset', type: 'number', when: ({ range }) => range === 'offset' },
   { name: 'to', label: 'Before offset', type: 'number', when: ({ range }) => range === 'offset' },
   { name: 'newest', label: 'Newest first', type: 'checkbox', when: ({ range }) => range === 'time' || range === 'offset' },
@@ -55,23 +56,16 @@ export const SEARCH_FIELDS = [
 /** @param {Values} values */
 export const isSearch = ({ key, text, header, field, range }) => !!(key || text || header || field || range);
 
-/**
- * Splits NAME=VALUE. As on the command line, the value keeps its spaces unless there is also one before the equals sign.
- * @type {(condition: string) => [name: string, value?: string][]}
- */
-function conditions(condition) {
-  if (!condition.trim()) return [];
-  const [name, value] = condition.split(/=(.*)/s);
-  return [value === undefined ? [name.trim()] : [name.trim(), /\s$/.test(name) ? value.trim() : value]];
-}
+/** @type {(text: string, split: typeof nameAndValue) => ReturnType<typeof nameAndValue>[]} */
+const conditions = (text, split) => (text.trim() ? [split(text)] : []);
 
 /** @type {(values: Values) => Api.Request<'Fetch.Search'>} */
 export const conditionRequest = ({ key, format, text, header, field }) => ({
   key: key ? encodeKey(key, format) : undefined,
   text,
   ignoreCase: !!text,
-  headers: conditions(header).map(([name, value]) => ({ key: name, values: value === undefined ? [] : [toBase64(value)] })),
-  fields: conditions(field).map(([name, value]) => ({ path: name, value })),
+  headers: conditions(header, headerParts).map(([name, value]) => ({ key: name, values: value === undefined ? [] : [toBase64(value)] })),
+  fields: conditions(field, nameAndValue).map(([name, value]) => ({ path: name, value })),
 });
 
 /** @param {Values} values */
@@ -79,8 +73,8 @@ export const conditionFlags = ({ key, format, text, header, field }) => ({
   key: key && format ? key.replace(/\s/g, '') : key,
   'key-format': key && format,
   text,
-  header: conditions(header).map((parts) => parts.join('=')),
-  field: conditions(field).map((parts) => parts.join('=')),
+  header: conditions(header, headerParts).map((parts) => parts.join('=')),
+  field: conditions(field, nameAndValue).map((parts) => parts.join('=')),
   'ignore-case': !!text,
 });
 
@@ -105,7 +99,6 @@ export const unparsedNotice = (unparsed, noun) => [
 export const filterRequest = (topic, values) => ({
   ...conditionRequest(values),
   topic,
-  keyPartitionOnly: !!values.placed,
   decode: true,
   maxValueBytes: LISTED_VALUE_BYTES,
   limit: PAGE_RECORDS,
@@ -126,9 +119,18 @@ export async function searchOf(topic, values, options) {
     from: from || '0',
     to: to || undefined,
   }));
-  const [since, until] = [values.since, values.until].map((local) => (local ? new Date(local) : undefined));
+  const [since, until] = [values.since, values.until].map((text) => (text ? new Date(text) : undefined));
+  if ([since, until].some((date) => Number.isNaN(date?.getTime()))) throw new Error('The address has an invalid time. Enter it again.');
   return {
-    request: { ...filterRequest(topic, values), ranges, newestFirst, fromMillis: since?.getTime(), toMillis: until?.getTime() },
+    request: {
+      ...filterRequest(topic, values),
+      keyPartitionOnly: !!values.placed,
+      ranges,
+      newestFirst,
+      oldestFirst: !newestFirst,
+      fromMillis: since?.getTime(),
+      toMillis: until?.getTime(),
+    },
     line: command('search', [topic], {
       ...conditionFlags(values),
       'newest-first': newestFirst,

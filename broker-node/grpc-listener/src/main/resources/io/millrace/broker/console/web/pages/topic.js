@@ -5,7 +5,7 @@ import { NO_METRICS, readMetrics } from '../api/cluster.js';
 import { listGroups } from '../api/groups.js';
 import { poll } from '../api/poll.js';
 import { listQueues } from '../api/queues.js';
-import { TOPIC_SETTINGS, describeTopic, retention, settingText } from '../api/topics.js';
+import { TOPIC_SETTINGS, describeTopic, retention, valueText } from '../api/topics.js';
 import { chartsOf } from '../components/chart.js';
 import { button, openDialog } from '../components/dialog.js';
 import { warnings } from '../components/findings.js';
@@ -20,7 +20,7 @@ import { GROUP_COLUMNS } from './groups.js';
 import { isMirror, writeModeBadge } from './mirrors.js';
 import { QUEUE_COLUMNS } from './queues.js';
 import { recordsTab } from './records.js';
-import { APPEND_RATE } from './topics.js';
+import { APPEND_RATE, MARKED } from './topics.js';
 
 /** A topic with more partitions shows its sampled size, which needs no calls to the leaders. */
 const MAX_SUMMED = 100;
@@ -104,7 +104,7 @@ const settingsView = (topic) => html`
       empty: `Requires the describe_configs permission on topic ${topic.name}.`,
       columns: [
         { name: 'Setting', value: (key) => key, cell: (key) => html`${key}<small>${TOPIC_SETTINGS[key]?.about}</small>`, style: 'title' },
-        { name: 'Value', value: (key) => settingText(key, topic.effectiveConfig[key]) },
+        { name: 'Value', value: (key) => valueText(topic, key) },
         {
           name: 'Source',
           value: (key) => Number(key in topic.config),
@@ -134,7 +134,7 @@ function topicFigures(topic, metrics) {
     topic.partitionCount > MAX_SUMMED ? metrics.last(`topic.${field}`, topic.name) : sum(topic.partitions, (partition) => partition[field]);
   const offloaded = topic.partitionCount > MAX_SUMMED ? 0 : sum(topic.partitions, (partition) => partition.offloadedBytes);
   return figures([
-    [countLabel(topic.partitions), count(total('records'))],
+    [topic.partitionCount > MAX_SUMMED && metrics.last(MARKED, topic.name) ? 'Offsets' : countLabel(topic.partitions), count(total('records'))],
     ['Size', offloaded > 0 ? `${bytes(total('bytes'))} (${bytes(offloaded)} offloaded)` : bytes(total('bytes'))],
     ['Records in', rate(metrics.last(APPEND_RATE, topic.name))],
     ['Partitions', count(topic.partitionCount)],
@@ -170,7 +170,7 @@ function writeMode(topic) {
 export function topicPage(name, signal) {
   const described = poll(signal, 5, (options) => describeTopic({ name, maxPartitions: MAX_SUMMED }, options));
   const metrics = poll(signal, 15, (options) =>
-    readMetrics({ figures: [APPEND_RATE, 'topic.records', 'topic.bytes'], of: [name] }, options),
+    readMetrics({ figures: [APPEND_RATE, 'topic.records', 'topic.bytes', MARKED], of: [name] }, options),
   );
   const showTabs = tabs(['topic', name], signal);
   const charts = () =>

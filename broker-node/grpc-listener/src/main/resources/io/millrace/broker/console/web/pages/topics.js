@@ -15,6 +15,8 @@ import { html, when } from '../view.js';
 import { writeModeBadge } from './mirrors.js';
 
 export const APPEND_RATE = 'topic.appended.records.per.second';
+/** The partitions whose count includes transaction markers and aborted records. */
+export const MARKED = 'topic.marked.partitions';
 /** The metric of each column that has one. */
 const METRICS = new Map([
   ['Records', 'topic.records'],
@@ -55,13 +57,17 @@ export function topicsPage(_, signal) {
       ({ topic }) => topic,
     ),
   );
-  const shown = shownMetrics(signal, [...METRICS.values()]);
+  const shown = shownMetrics(signal, [...METRICS.values(), MARKED]);
 
   /** @type {(name: string, format: import('../format.js').Format) => Column<Api.TopicDescription>} */
   function metricColumn(name, format) {
     const figure = required(METRICS.get(name));
     return numeric(name, (topic) => (figure === sortMetric() ? order.value : shown.metrics())?.last(figure, topic.name), format);
   }
+
+  const records = metricColumn('Records', count);
+  /** @param {Api.TopicDescription} topic */
+  const recordsCell = (topic) => (shown.metrics().last(MARKED, topic.name) ? plural(records.value?.(topic), 'offset') : records.cell?.(topic));
 
   return () => html`
     ${heading('Topics', { actions: button(createTopic, 'primary') })}
@@ -85,7 +91,7 @@ export function topicsPage(_, signal) {
         empty: 'No topics yet.',
         columns: [
           { ...nameColumn('topic'), cell: (topic) => [link(['topic', topic.name]), ' ', writeModeBadge(topic)] },
-          metricColumn('Records', count),
+          { ...records, cell: recordsCell },
           metricColumn('Size', bytes),
           metricColumn('Records in', rate),
           shown.column(APPEND_RATE, rate),
@@ -94,5 +100,6 @@ export function topicsPage(_, signal) {
           { name: 'Retention', value: retentionMillis, cell: retention },
         ],
       }),
-    )}`;
+    )}
+    ${when(list.value?.total, () => html`<small>Records, sizes and rates are sampled every 15 seconds.</small>`)}`;
 }
