@@ -65,7 +65,9 @@ final class OffloadedBlocksTest {
         return place(topic).shard().blockIndex().all(place(topic).status().handle());
     }
 
+    /** The broker recalls the blocks of a topic that does not allow offloading. */
     private void offload(String topic) {
+        set(topic, "offload", "on");
         assertThat(place(topic).shard().blockCommands().evict(blocks(topic))).isPositive();
     }
 

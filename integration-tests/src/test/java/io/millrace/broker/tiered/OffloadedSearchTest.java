@@ -53,7 +53,7 @@ final class OffloadedSearchTest {
 
     OffloadedSearchTest(@TempDir Path directory) {
         store = new StoredBackups(directory.resolve("store"));
-        broker = store.start(directory.resolve("data"), "storage.shards=1", "kafka.port=0");
+        broker = store.start(directory.resolve("data"), "storage.shards=1", "kafka.port=0", "defaults.offload=on");
     }
 
     @BeforeEach
