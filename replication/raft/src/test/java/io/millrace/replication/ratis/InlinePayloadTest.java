@@ -76,7 +76,7 @@ class InlinePayloadTest {
     void aFollowerRefusesADamagedPayloadAndKeepsOnlyHeadersForItsApplyThread() throws IOException {
         try (TestRaftGroup group = new TestRaftGroup(directory, 1)) {
             var machine = ((RatisLog<Long>) group.awaitLeader().log()).stateMachine();
-            LogEntryProto intact = SegmentBytes.proposal(1, 7, "leader", new byte[InlineCopies.MAX_BYTES], true);
+            LogEntryProto intact = SegmentBytes.proposal(1, 7, new byte[InlineCopies.MAX_BYTES], true);
             byte[] bytes = intact.toByteArray();
             bytes[bytes.length / 2] ^= 1;
             var request = AppendEntriesRequestProto.newBuilder().addEntries(LogEntryProto.parseFrom(bytes));

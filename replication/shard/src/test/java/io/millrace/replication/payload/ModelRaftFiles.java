@@ -127,9 +127,4 @@ final class ModelRaftFiles {
         }
         return segments;
     }
-
-    /** Returns whether the next entry follows an fsynced one in its segment, unless a segment is closed first. */
-    boolean continuesSegment(long term) throws IOException {
-        return openFirst() >= 0 && written.get(openFirst()).getTerm() == term;
-    }
 }

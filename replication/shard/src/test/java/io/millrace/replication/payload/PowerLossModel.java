@@ -173,7 +173,7 @@ final class PowerLossModel {
 
     private void append(byte[] payload, boolean isInline) {
         LogEntryProto entry =
-                SegmentBytes.proposal(term, entries.size(), "leader " + term, payload, isInline && payload.length > 0);
+                SegmentBytes.proposal(term, entries.size(), payload, isInline && payload.length > 0);
         contents.put(entry, payload);
         receive(entry);
     }
@@ -204,16 +204,13 @@ final class PowerLossModel {
         }
     }
 
-    /**
-     * The records have the term and the indexes of this log's next entries. They are never in the first flush of a segment,
-     * where recovery cannot tell them from entries, and quarantines the replica.
-     */
+    /** The records have the term and the indexes of this log's next entries. */
     private void appendRecordsThatLookLikeEntries() throws IOException {
-        if (files.size() == entries.size() && truncated == Integer.MAX_VALUE && files.continuesSegment(term)) {
+        if (files.size() == entries.size() && truncated == Integer.MAX_VALUE) {
             ByteBuffer payload = ByteBuffer.allocate(IMITATION_BYTES);
             for (int ahead = 0; ahead < 40; ahead++) {
                 payload.put(SegmentBytes.of(
-                        SegmentBytes.proposal(term, entries.size() + ahead, "client", new byte[0], false)));
+                        SegmentBytes.proposal(term, entries.size() + ahead, new byte[0], false)));
             }
             append(payload.array(), true);
             goDownSoon();

@@ -54,9 +54,9 @@ class PowerLossRulesTest {
                         "return false &&"),
                 rule(
                         "a record is not taken for an entry",
-                        RAFT + "ratis/recovery/RaftLogFile.java",
-                        "proposer.equals(clientId(entry))",
-                        "true"));
+                        RAFT + "ratis/recovery/Escaping.java",
+"value == RaftLogFile.TERM_TAG || ",
+""));
     }
 
     private static Arguments rule(String name, String file, String text, String replacement) {

@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 import org.jspecify.annotations.Nullable;
 
@@ -38,7 +37,7 @@ record RaftLogFile(Path path, long first, long last, List<Entry> entries, ByteBu
     private static final int MIN_ENTRY_BYTES = 9;
 
     /** First byte of every entry's protobuf if its term is above 0: field 1 (term), varint. */
-    private static final byte TERM_TAG = 0x08;
+    static final byte TERM_TAG = 0x08;
 
     /** The state of the bytes after the valid entries. */
     enum Damage {
@@ -123,7 +122,7 @@ record RaftLogFile(Path path, long first, long last, List<Entry> entries, ByteBu
                 entries,
                 bytes.slice(0, position),
                 contents.length,
-                damage(bytes, position, name.first() + entries.size(), entries));
+                damage(bytes, position, name.first() + entries.size()));
     }
 
     /** Returns the number of valid bytes of the file header. */
@@ -135,14 +134,14 @@ record RaftLogFile(Path path, long first, long last, List<Entry> entries, ByteBu
         return same;
     }
 
-    private static Damage damage(ByteBuffer bytes, int from, long next, List<Entry> valid) {
+    private static Damage damage(ByteBuffer bytes, int from, long next) {
         if (isBlank(bytes, from, bytes.limit())) {
             return Damage.NONE;
         }
         if (from < MAGIC.length) {
             return Damage.DAMAGED;
         }
-        List<Entry> later = laterEntries(bytes, from, next, valid);
+        List<Entry> later = laterEntries(bytes, from, next);
         if (later.isEmpty()) {
             return Damage.TORN;
         }
@@ -151,37 +150,19 @@ record RaftLogFile(Path path, long first, long last, List<Entry> entries, ByteBu
         return isOneFlush && hasBlankSector(bytes, from, later.get(0).position()) ? Damage.TORN : Damage.DAMAGED;
     }
 
-    /**
-     * Returns the entries after invalid bytes. A record in an inline payload can look like an entry. But a segment has one
-     * term, whose proposals have the same random client ID, and no client knows that ID.
-     */
-    private static List<Entry> laterEntries(ByteBuffer bytes, int from, long next, List<Entry> valid) {
-        ByteString proposer = proposer(valid);
+    /** Returns the entries after invalid bytes. {@link Escaping} ensures that none of them is part of a record. */
+    private static List<Entry> laterEntries(ByteBuffer bytes, int from, long next) {
         List<Entry> later = new ArrayList<>();
         for (int at = from; at < bytes.limit(); at++) {
             LogEntryProto entry = entryAt(bytes, at);
             if (entry != null
                     && entry.getIndex() >= next
-                    && entry.getIndex() <= next + (at - from) / MIN_ENTRY_BYTES
-                    && (proposer.isEmpty() || proposer.equals(clientId(entry)))) {
+                    && entry.getIndex() <= next + (at - from) / MIN_ENTRY_BYTES) {
                 later.add(new Entry(entry, at));
                 at = bytes.position() - 1;
             }
         }
         return later;
-    }
-
-    /** Returns an empty ID if none of the entries is a proposal. */
-    private static ByteString proposer(List<Entry> entries) {
-        return entries.stream()
-                .map(entry -> clientId(entry.proto()))
-                .filter(id -> !id.isEmpty())
-                .findFirst()
-                .orElse(ByteString.EMPTY);
-    }
-
-    private static ByteString clientId(LogEntryProto entry) {
-        return entry.getStateMachineLogEntry().getClientId();
     }
 
     /** Returns whether a sector that ends in this range has only zeros in it. */

@@ -46,6 +46,23 @@ class EntryEnvelopeTest {
         envelope.checkInlinePayload(entry);
     }
 
+    @Seeds(50)
+    void anInlinePayloadIsStoredWithoutTheFirstByteOfAnEntry(long seed) {
+        SplittableRandom random = new SplittableRandom(seed);
+        byte[] values = {0x08, 0x09, (byte) 0xf4, (byte) 0xf5, 0, 'x'};
+        byte[] payload = new byte[random.nextInt(1, 200)];
+        for (int i = 0; i < payload.length; i++) {
+            payload[i] = values[random.nextInt(values.length)];
+        }
+
+        LogEntryProto entry = SegmentBytes.proposal(1, 1, payload, true);
+
+        EntryEnvelope envelope = EntryEnvelope.of(entry);
+        assertThat(envelope.inlinePayload(entry)).isEqualTo(ByteBuffer.wrap(payload));
+        ByteString data = entry.getStateMachineLogEntry().getLogData();
+        assertThat(data.substring(EntryEnvelope.PREFIX_BYTES).toByteArray()).doesNotContain(RaftLogFile.TERM_TAG);
+    }
+
     private static String golden() throws IOException {
         return golden("entry-envelope-v1.hex");
     }

@@ -21,9 +21,9 @@ class RaftLogFileTest {
         for (int index = 0; index < count; index++) {
             byte[] payload = new byte[230];
             Arrays.fill(payload, (byte) 'x');
-            byte[] record = SegmentBytes.of(SegmentBytes.proposal(1, index + 17, "client", new byte[0], false));
+            byte[] record = SegmentBytes.of(SegmentBytes.proposal(1, index + 17, new byte[0], false));
             System.arraycopy(record, 0, payload, 150, record.length);
-            entries.add(SegmentBytes.proposal(1, index, "leader", payload, true));
+            entries.add(SegmentBytes.proposal(1, index, payload, true));
         }
         return entries;
     }

@@ -240,7 +240,7 @@ class RaftLogRecoveryTest {
         Files.delete(newest);
         List<Path> all = new ArrayList<>();
         for (int index = 0; index < ENTRIES; index++) {
-            byte[] bytes = SegmentBytes.file(List.of(SegmentBytes.proposal(1, index, "leader", new byte[100], true)));
+            byte[] bytes = SegmentBytes.file(List.of(SegmentBytes.proposal(1, index, new byte[100], true)));
             all.add(Files.write(RaftLogFile.closedPath(segments, index, index), bytes));
         }
         List<String> calls = new ArrayList<>();

@@ -16,8 +16,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 public final class SegmentBytes {
     private SegmentBytes() {}
 
-    /** Returns an entry of the proposer with this client ID. */
-    public static LogEntryProto proposal(long term, long index, String clientId, byte[] payload, boolean isInline) {
+    public static LogEntryProto proposal(long term, long index, byte[] payload, boolean isInline) {
         EntryEnvelope envelope = new EntryEnvelope(
                 term, index, payload.length > 0, payload.length, Checksums.crc32c(payload), new byte[] {1});
         byte[] data = isInline ? envelope.encodeWith(List.of(ByteBuffer.wrap(payload))) : envelope.encode();
@@ -25,7 +24,6 @@ public final class SegmentBytes {
                 .setTerm(term)
                 .setIndex(index)
                 .setStateMachineLogEntry(StateMachineLogEntryProto.newBuilder()
-                        .setClientId(ByteString.copyFromUtf8(clientId))
                         .setLogData(ByteString.copyFrom(data)))
                 .build();
     }
