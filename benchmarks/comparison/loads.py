@@ -91,7 +91,7 @@ class Load:
         return {"rate": float(total[4]), "steady_rate": int(total[5]) / (ended - began)}
 
     def _on_topic(self, turn: Turn, command: str, **parameters: int) -> Figures:
-        partitions = 1 if turn.workload in ("one-at-a-time", "one-partition") else PARTITIONS
+        partitions = 1 if turn.workload in ("one-at-a-time", "one-partition", "commits", "publish") else PARTITIONS
         settings = {"topic.flush.messages": 1} if turn.flushes else {}
         return self.generator.on_cluster(turn.cluster, turn.client, command, topic=self._topic(turn), partitions=partitions, **settings, **parameters)
 

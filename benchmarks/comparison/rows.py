@@ -111,6 +111,10 @@ LOAD_CURVE = [
     for row in _both_clients("load", f"load-{rate}", f"A steady {rate:,} records/s", median_ms="median ms", p99_ms="99th percentile ms", cpu_per_gb="CPU seconds per GB")
 ]
 TRANSACTIONS = [Row("transactions", "One producer, 100 records each: transactions/s", "transactions", ("rate",), "kafka", "kafka")]
+CALLS = [
+    _row("commits", "A group's commit: median ms", "median_ms"),
+    _row("publish", "One record with `Publish`, until it is acknowledged: median ms", "median_ms", client="native"),
+]
 SHARE_GROUP = [
     Row("share-group", "`ShareConsumerPerformance`: records/s", "share-group", ("rate",), "kafka", "kafka"),
     Row("share-group", "`ShareConsumerPerformance`, after the first record: records/s", "share-group", ("steady_rate",), "kafka", "kafka"),
@@ -135,8 +139,8 @@ class Setup:
 
 
 SETUPS = {
-    "cluster": Setup("Three brokers", 3, False, 480, [*STREAMING, *OPTIONAL, *SMALL_WRITES, *BATCHES, *BATCHES_ONE, *PRODUCERS, *LOAD_CURVE, *TRANSACTIONS, *SHARE_GROUP, *QUEUE, *FAILOVER]),
-    "standalone": Setup("One broker", 1, False, 160, [*SUMMARY, *SMALL_WRITES, *BATCHES, *BATCHES_ONE, *PRODUCERS, *LOAD_CURVE]),
+    "cluster": Setup("Three brokers", 3, False, 480, [*STREAMING, *OPTIONAL, *SMALL_WRITES, *BATCHES, *BATCHES_ONE, *PRODUCERS, *LOAD_CURVE, *TRANSACTIONS, *CALLS, *SHARE_GROUP, *QUEUE, *FAILOVER]),
+    "standalone": Setup("One broker", 1, False, 160, [*SUMMARY, *SMALL_WRITES, *BATCHES, *BATCHES_ONE, *PRODUCERS, *LOAD_CURVE, *CALLS]),
     "tls": Setup("Three brokers with TLS", 3, True, 300, [*BATCHES, *(row for row in STREAMING if row.workload == "replay")]),
 }
 ALL = [row for setup in SETUPS.values() for row in setup.rows]

@@ -20,7 +20,7 @@ class Column:
         return f"{self.cluster.title} with `flush.messages=1`" if self.flushes else self.cluster.title
 
     def turn(self, row: Row) -> Turn | None:
-        if self.flushes and (row in SUMMARY or row.workload in ("share-group", "failover")):
+        if self.flushes and (row in SUMMARY or row.workload in ("share-group", "failover", "commits")):
             return None
         if row in MEMORY + COMMAND and self.cluster.system != "millrace":
             return None

@@ -12,6 +12,7 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.Callback;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -28,6 +29,8 @@ final class KafkaClient implements Client {
     private final Admin admin;
     private final KafkaProducer<byte[], byte[]> producer;
     private final Map<String, KafkaProducer<byte[], byte[]>> transactional = new HashMap<>();
+    private final Map<String, KafkaConsumer<byte[], byte[]>> committers = new HashMap<>();
+    private long commits;
 
     KafkaClient(String bootstrap, @Nullable Path authority, Map<String, Object> producerSettings) {
         connection.put("bootstrap.servers", bootstrap);
@@ -123,6 +126,17 @@ final class KafkaClient implements Client {
         };
     }
 
+    /** Returns a task that commits another offset each time, for a group that is named after the topic. */
+    Runnable commit(String topic) {
+        KafkaConsumer<byte[], byte[]> consumer = committers.computeIfAbsent(topic, group -> {
+            Map<String, Object> settings = new HashMap<>(connection);
+            settings.put("group.id", group);
+            return new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+        });
+        // The partition has one record, so its valid offsets are 0 and 1.
+        return () -> consumer.commitSync(Map.of(new TopicPartition(topic, 0), new OffsetAndMetadata(commits++ % 2)));
+    }
+
     /** Makes a new share group begin at the start of its topics. */
     void startAtEarliest(String group) {
         var earliest =
@@ -135,6 +149,7 @@ final class KafkaClient implements Client {
     @Override
     public void close() {
         transactional.values().forEach(KafkaProducer::close);
+        committers.values().forEach(KafkaConsumer::close);
         producer.close();
         admin.close();
     }

@@ -113,6 +113,8 @@ public final class LoadMain {
             case "end-to-end" -> workloads(request).endToEnd(request.time(), Workloads.DEFAULT_RATE);
             case "load" -> workloads(request).endToEnd(request.time(), request.number("rate"));
             case "transactions" -> workloads(request).transactions((KafkaClient) client(request), request.time());
+            case "commits" -> workloads(request).commits((KafkaClient) client(request), request.time());
+            case "publish" -> workloads(request).publish(request.time());
             case "prepare-share-group" -> {
                 ((KafkaClient) client(request)).startAtEarliest(request.text("group"));
                 yield Map.of("count", (double) workloads(request).fill(request.number("megabytes")));

@@ -1,5 +1,8 @@
 package io.millrace.bench.compare;
 
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
 import io.millrace.client.ClientConfig;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
@@ -8,9 +11,15 @@ import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.TlsConfig;
 import io.millrace.client.TopicPartition;
+import io.millrace.v1.ProduceServiceGrpc;
+import io.millrace.v1.PublishRecord;
+import io.millrace.v1.PublishRequest;
+import io.millrace.v1.PublishResult;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -20,6 +29,8 @@ import org.jspecify.annotations.Nullable;
 final class NativeClient implements Client {
     private final MillraceClient client;
     private final Producer producer;
+    private final String[] brokers;
+    private final Map<String, ManagedChannel> channels = new HashMap<>();
 
     NativeClient(String bootstrap, @Nullable Path authority) {
         client = Millrace.connect(ClientConfig.builder()
@@ -27,6 +38,7 @@ final class NativeClient implements Client {
                 .tls(authority == null ? null : TlsConfig.of(authority))
                 .build());
         producer = client.newProducer();
+        brokers = bootstrap.split(",");
     }
 
     MillraceClient library() {
@@ -50,6 +62,23 @@ final class NativeClient implements Client {
     public void send(String topic, byte @Nullable [] key, byte[] value, Consumer<@Nullable Throwable> done) {
         producer.send(
                 new ProducerRecord(topic, null, null, key, value, List.of()), (stored, error) -> done.accept(error));
+    }
+
+    /** Returns a task that publishes this value with generated stubs, at the leader of the first partition. */
+    Runnable publish(String topic, byte[] value) {
+        var stub = ProduceServiceGrpc.newBlockingStub(channels.computeIfAbsent(
+                brokers[leader(topic) - 1],
+                broker -> NettyChannelBuilder.forTarget(broker).usePlaintext().build()));
+        PublishRequest request = PublishRequest.newBuilder()
+                .setTopic(topic)
+                .addRecords(PublishRecord.newBuilder().setValue(ByteString.copyFrom(value)))
+                .build();
+        return () -> {
+            PublishResult result = stub.publish(request).getResults(0);
+            if (result.hasError()) {
+                throw new IllegalStateException("A record was not acknowledged: " + result.getError());
+            }
+        };
     }
 
     @Override
@@ -85,6 +114,7 @@ final class NativeClient implements Client {
 
     @Override
     public void close() {
+        channels.values().forEach(ManagedChannel::shutdownNow);
         producer.close();
         client.close();
     }

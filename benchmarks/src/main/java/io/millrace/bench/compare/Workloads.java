@@ -122,6 +122,30 @@ final class Workloads implements AutoCloseable {
                 committed * RECORDS_PER_TRANSACTION, Map.of("rate", committed * 1e9 / (nanos.getAsLong() - start)));
     }
 
+    /** Commits one offset of a group after the other. */
+    Map<String, Double> commits(KafkaClient kafka, Duration time) {
+        return calls(kafka.commit(topic.name()), time);
+    }
+
+    /** Writes one record after the other, without a consumer. The native client uses the call {@code Publish}. */
+    Map<String, Double> publish(Duration time) {
+        Runnable sendAndFlush = () -> {
+            send(0, () -> {});
+            flush();
+        };
+        return calls(client instanceof NativeClient grpc ? grpc.publish(topic.name(), value) : sendAndFlush, time);
+    }
+
+    private Map<String, Double> calls(Runnable call, Duration time) {
+        Histogram latency = new Histogram(3);
+        long start = nanos.getAsLong();
+        for (long begun = start; begun - start < time.toNanos(); begun = nanos.getAsLong()) {
+            call.run();
+            latency.recordValue(nanos.getAsLong() - begun);
+        }
+        return figures(latency.getTotalCount(), Map.of("median_ms", millis(latency, 50)));
+    }
+
     /** Fills the topic up to {@code minMegabytes}, and returns the number of records that make up this size. */
     long fill(int minMegabytes) {
         for (long records = stored.get(); records < recordsIn(minMegabytes); records++) {
