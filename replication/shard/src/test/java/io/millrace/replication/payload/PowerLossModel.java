@@ -172,8 +172,7 @@ final class PowerLossModel {
     }
 
     private void append(byte[] payload, boolean isInline) {
-        LogEntryProto entry =
-                SegmentBytes.proposal(term, entries.size(), payload, isInline && payload.length > 0);
+        LogEntryProto entry = SegmentBytes.proposal(term, entries.size(), payload, isInline && payload.length > 0);
         contents.put(entry, payload);
         receive(entry);
     }
@@ -209,8 +208,7 @@ final class PowerLossModel {
         if (files.size() == entries.size() && truncated == Integer.MAX_VALUE) {
             ByteBuffer payload = ByteBuffer.allocate(IMITATION_BYTES);
             for (int ahead = 0; ahead < 40; ahead++) {
-                payload.put(SegmentBytes.of(
-                        SegmentBytes.proposal(term, entries.size() + ahead, new byte[0], false)));
+                payload.put(SegmentBytes.of(SegmentBytes.proposal(term, entries.size() + ahead, new byte[0], false)));
             }
             append(payload.array(), true);
             goDownSoon();

@@ -55,8 +55,8 @@ class PowerLossRulesTest {
                 rule(
                         "a record is not taken for an entry",
                         RAFT + "ratis/recovery/Escaping.java",
-"value == RaftLogFile.TERM_TAG || ",
-""));
+                        "value == RaftLogFile.TERM_TAG || ",
+                        ""));
     }
 
     private static Arguments rule(String name, String file, String text, String replacement) {

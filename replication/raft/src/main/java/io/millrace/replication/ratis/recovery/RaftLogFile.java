@@ -155,9 +155,7 @@ record RaftLogFile(Path path, long first, long last, List<Entry> entries, ByteBu
         List<Entry> later = new ArrayList<>();
         for (int at = from; at < bytes.limit(); at++) {
             LogEntryProto entry = entryAt(bytes, at);
-            if (entry != null
-                    && entry.getIndex() >= next
-                    && entry.getIndex() <= next + (at - from) / MIN_ENTRY_BYTES) {
+            if (entry != null && entry.getIndex() >= next && entry.getIndex() <= next + (at - from) / MIN_ENTRY_BYTES) {
                 later.add(new Entry(entry, at));
                 at = bytes.position() - 1;
             }

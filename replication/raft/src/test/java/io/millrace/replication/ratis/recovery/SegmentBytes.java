@@ -23,8 +23,7 @@ public final class SegmentBytes {
         return LogEntryProto.newBuilder()
                 .setTerm(term)
                 .setIndex(index)
-                .setStateMachineLogEntry(StateMachineLogEntryProto.newBuilder()
-                        .setLogData(ByteString.copyFrom(data)))
+                .setStateMachineLogEntry(StateMachineLogEntryProto.newBuilder().setLogData(ByteString.copyFrom(data)))
                 .build();
     }
 
