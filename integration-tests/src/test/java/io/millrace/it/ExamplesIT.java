@@ -18,6 +18,7 @@ import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.load.Program;
 import io.millrace.testing.Checkout;
 import io.millrace.testing.FullStage;
+import io.millrace.testing.Nightly;
 import io.millrace.testing.Seeds;
 import java.io.IOException;
 import java.io.InputStream;
@@ -88,6 +89,7 @@ final class ExamplesIT {
     }
 
     @Seeds(1)
+    @Nightly
     void aTableEqualsItsInputAfterTenKillsOfTheReaderAndOneOfABroker(long seed) throws Exception {
         List<String> flights = flights();
         client.admin().createTopic(NewTopic.of("flights", PARTITIONS));

@@ -65,8 +65,8 @@ final class TiersTest {
             """,
             "needs processes, to kill, freeze, trace or upgrade them",
             """
-            ClientsIT ConsoleIT DisasterDrillIT ErasureIT ExamplesIT ForceOrderIT ForkedSite FrozenBrokerIT KafkaFailoverIT
-            LostCluster LostMajorityIT Migration OperatedCluster ReclaimIT Testbed ThrottledCluster UpgradedCluster
+            ClientsIT ConsoleIT ErasureIT ExamplesIT ForceOrderIT ForkedSite FrozenBrokerIT KafkaFailoverIT
+            LostCluster Migration OperatedCluster ReclaimIT Testbed ThrottledCluster UpgradedCluster
             """);
 
     @Test

@@ -11,6 +11,7 @@ import io.millrace.testing.AlsoNightly;
 import io.millrace.testing.CommitSeeds;
 import io.millrace.testing.Exclusive;
 import io.millrace.testing.FullStage;
+import io.millrace.testing.Nightly;
 import io.millrace.testing.Prerequisites;
 import io.millrace.testing.TestSize;
 import java.nio.file.Path;
@@ -62,6 +63,7 @@ class ClusterFaultsIT {
 
     /** The workloads do not run here. They use all CPU time, so a limit on pauses would measure the machine. */
     @Test
+    @Nightly
     void clientsContinueDuringFaultsAndBrokersStayReadyDuringADrain(
             @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws Exception {
         long seed = CommitSeeds.of(ClusterFaultsIT.class, 1);

@@ -4,8 +4,6 @@ import static io.millrace.it.mirror.KafkaClients.get;
 import static io.millrace.it.mirror.Migration.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.testing.AlsoNightly;
-import io.millrace.testing.FullStage;
 import io.millrace.testing.Nightly;
 import io.millrace.testing.TestSize;
 import java.io.IOException;
@@ -31,8 +29,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A link copies every kind of log that Kafka has, and follows the changes of its topics. */
-@FullStage
-@AlsoNightly
+@Nightly
 @Timeout(1200)
 final class KafkaHistoryIT {
     private static final int RECORDS = TestSize.of(2_000, 20_000);
@@ -112,7 +109,6 @@ final class KafkaHistoryIT {
     }
 
     @Test
-    @Nightly
     void theMirrorFollowsChangesOfTheSource() {
         migration.link("follow");
 

@@ -6,6 +6,7 @@ import io.millrace.it.cluster.ForkedBroker;
 import io.millrace.it.cluster.SecuredForkedBroker;
 import io.millrace.testing.AlsoNightly;
 import io.millrace.testing.FullStage;
+import io.millrace.testing.Nightly;
 import io.millrace.testing.TestSize;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,6 +56,7 @@ final class MisbehavingClientsIT {
     }
 
     @Test
+    @Nightly
     void withoutLogins() throws Exception {
         try (ForkedBroker broker =
                 smallBroker().with("--set=kafka.port=0", "--set=amqp.port=0").start()) {

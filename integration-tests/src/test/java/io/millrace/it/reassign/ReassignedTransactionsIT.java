@@ -20,9 +20,9 @@ import io.millrace.it.load.Meanwhile;
 import io.millrace.it.load.Program;
 import io.millrace.replication.state.row.Slots;
 import io.millrace.replication.state.transaction.ProducerEpoch;
-import io.millrace.testing.AlsoNightly;
 import io.millrace.testing.ApacheKafka;
-import io.millrace.testing.FullStage;
+import io.millrace.testing.Nightly;
+import io.millrace.testing.Sampled;
 import io.millrace.testing.TestSize;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -54,8 +54,8 @@ import org.junit.jupiter.api.io.TempDir;
  * Slots and partitions move under live groups, a Kafka copier that aborts some transactions, and a transactional queue
  * worker. At the large size, all slots move, and Kafka's TransactionalMessageCopier copies as well.
  */
-@FullStage
-@AlsoNightly
+@Nightly
+@Sampled
 @Timeout(1800)
 class ReassignedTransactionsIT {
     private static final int IDLE_IDS = TestSize.of(1_000, 10_000);

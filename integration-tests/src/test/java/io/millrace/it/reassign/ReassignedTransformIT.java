@@ -13,8 +13,8 @@ import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
 import io.millrace.client.Transformation;
 import io.millrace.it.load.Meanwhile;
-import io.millrace.testing.AlsoNightly;
-import io.millrace.testing.FullStage;
+import io.millrace.testing.Nightly;
+import io.millrace.testing.Sampled;
 import io.millrace.testing.TestSize;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,8 +27,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Atomic writes rely on a shared shard. */
-@FullStage
-@AlsoNightly
+@Nightly
+@Sampled
 @Timeout(900)
 class ReassignedTransformIT {
     @Test

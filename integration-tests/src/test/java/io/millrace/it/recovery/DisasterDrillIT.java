@@ -28,7 +28,8 @@ import io.millrace.client.admin.Restore;
 import io.millrace.error.ErrorCode;
 import io.millrace.it.backup.BackupSteps;
 import io.millrace.it.cluster.ForkedCluster;
-import io.millrace.testing.FullStage;
+import io.millrace.testing.Nightly;
+import io.millrace.testing.Sampled;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,7 +43,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A secured cluster is lost and restored, without any option for safety. */
-@FullStage
+@Nightly
+@Sampled
 @Timeout(400)
 final class DisasterDrillIT {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);

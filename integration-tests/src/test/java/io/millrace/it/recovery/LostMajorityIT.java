@@ -42,7 +42,6 @@ import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.DirectoryStore;
 import io.millrace.replication.state.row.OffsetGaps;
 import io.millrace.testing.DiskImage;
-import io.millrace.testing.FullStage;
 import io.millrace.testing.Nightly;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -73,7 +72,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The drill of the runbook's section "Lost majority", with its commands and broker processes. */
-@FullStage
+@Nightly
 @Timeout(500)
 final class LostMajorityIT {
     private static final Path RUNBOOK = Path.of("../docs/operate/runbook.md");
@@ -185,7 +184,6 @@ final class LostMajorityIT {
     }
 
     @Test
-    @Nightly
     void whatASecuredSurvivorHasMissedIsHarmlessOrNamed() throws Exception {
         try (ForkedCluster cluster = ForkedCluster.in(home)
                         .onLoopback()
