@@ -3,9 +3,11 @@
 //   NODE_EXTRA_CA_CERTS=data/tls/ca.pem ADMIN_TOKEN_FILE=data/admin.token node access.js https://127.0.0.1:7071 /tmp/pictures
 
 import assert from 'node:assert/strict';
-import { act, base64, buttonIn, call, column, fill, go, inspect, inspectAll, linkIn, logIn, onPage, row, until, withBrowser } from './support.js';
+import { act, base, base64, buttonIn, call, column, fill, go, inspect, inspectAll, linkIn, logIn, onPage, row, until, withBrowser } from './support.js';
 
 const PASSWORD = 'correct horse battery';
+
+const allowBob = (rule) => call('Access.ChangeRules', { add: [{ subject: 'user:bob', ...rule }] });
 
 async function enter(page, user, hash) {
   await page.goto('about:blank');
@@ -18,7 +20,7 @@ async function grant(page) {
   await enter(page, 'ann', '#/access');
   await act(buttonIn(page, 'Create user'), {
     fields: { Name: 'bob', Password: PASSWORD },
-    effect: 'Creates bob',
+    effect: 'Creates user bob',
     command: 'millrace user create bob',
   });
   await row(page, 'bob').waitFor();
@@ -26,12 +28,12 @@ async function grant(page) {
   await linkIn(page, 'Rules').click();
   await act(buttonIn(page, 'Add rule'), {
     fields: { User: 'bob', Name: 'ord*' },
-    effect: 'Adds 2 rules',
+    effect: /DESCRIBE_CONFIGS on topic ord.*READ on topic ord/s,
     command: "millrace allow bob read topic 'ord*'",
   });
   await act(buttonIn(page, 'Add rule'), {
     fields: { User: 'bob', Operation: { option: 'alter' }, Name: 'orders', 'Client IP address': '127.0.0.1' },
-    effect: 'Adds 1 rule',
+    effect: 'ALTER on topic orders from 127.0.0.1',
     command: 'millrace allow bob alter topic orders --from 127.0.0.1',
   });
   await row(page, '127.0.0.1').waitFor();
@@ -114,10 +116,42 @@ async function permittedSchemas(page) {
   await page.locator('pre.source', { hasText: '{"name": "orders", "type": "long"}' }).waitFor();
 }
 
+async function grantedRight(page) {
+  await go(page, '#/access/rules');
+  await page.getByText('does not have the DESCRIBE permission').waitFor();
+  await allowBob({ operation: 'ACCESS_DESCRIBE', kind: 'ACCESS_CLUSTER' });
+  await row(page, 'cluster').waitFor();
+}
+
+async function wrongPassword(page) {
+  await go(page, '#/access/tokens');
+  await buttonIn(page, 'Create token').click();
+  const dialog = page.getByRole('dialog');
+  await fill(dialog, { 'Your password': 'a wrong password' });
+  await dialog.locator('[aria-busy="false"] .effect').waitFor();
+  await dialog.locator('.primary').click();
+  await dialog.getByRole('alert').waitFor();
+  await inspect(page, 'wrong-password');
+  await buttonIn(dialog, 'Cancel').click();
+  await buttonIn(page, 'Log out').click();
+  await buttonIn(page, 'Log in').waitFor();
+}
+
+async function nextUser(page) {
+  await call('Namespace.CreateNamespace', { name: 'acme' });
+  await page.goto(`${base}/?namespace=acme#/topics`);
+  await logIn(page, 'ann', PASSWORD);
+  await Promise.all([page.waitForURL(`${base}/`), buttonIn(page, 'Log out').click()]);
+  await logIn(page, 'bob', PASSWORD);
+  await linkIn(page.getByRole('banner'), 'Topics').click();
+  await linkIn(page, 'orders').waitFor();
+}
+
 async function revoke(page) {
+  await allowBob({ operation: 'ACCESS_WRITE', kind: 'ACCESS_TOPIC', name: 'ord', prefix: true });
   await enter(page, 'ann', '#/access/rules');
   await act(buttonIn(row(page, 'read'), 'Remove'), {
-    effect: 'Removes 2 rules',
+    effect: /^\s*Removes the rule 'allow user:bob READ on topic ord\*'.\s*$/,
     command: "millrace rules remove bob read topic 'ord*'",
     confirm: 'bob',
   });
@@ -126,7 +160,12 @@ async function revoke(page) {
     false,
   );
   await linkIn(page, 'Users').click();
-  await act(buttonIn(row(page, 'bob'), 'Delete'), { effect: 'Deletes the user', command: 'millrace user delete bob', confirm: 'bob' });
+  await act(buttonIn(row(page, 'bob'), 'Delete'), {
+    effect: /Deletes user bob.*DESCRIBE_CONFIGS on topic ord/s,
+    command: 'millrace user delete bob',
+    confirm: 'bob',
+    picture: 'delete-user',
+  });
   assert.ok(!(await call('Access.ListUsers')).users.some(({ name }) => name === 'bob'));
 }
 
@@ -141,6 +180,6 @@ await call('Queue.CreateQueue', { queue: 'jobs', topic: 'salaries' });
 await call('Produce.Publish', { topic: 'salaries', records: [{}] });
 await call('Access.ChangeRules', { add: [{ subject: '*', operation: 'ACCESS_DESCRIBE', kind: 'ACCESS_QUEUE', name: 'jobs' }] });
 await withBrowser(async (browser) => {
-  await onPage(browser, 'desktop', grant, token, fewRights, permittedSchemas, hiddenGroup);
+  await onPage(browser, 'desktop', grant, token, fewRights, permittedSchemas, hiddenGroup, grantedRight, wrongPassword, nextUser);
   await onPage(browser, 'phone', revoke);
 });

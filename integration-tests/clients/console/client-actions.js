@@ -115,7 +115,7 @@ async function amqpQueue(page) {
   await until('one message is ready', async () => (await channel.checkQueue('scans')).messageCount === 1);
   await act(buttonIn(page, 'Purge'), { effect: 'Discards 1 waiting message', command: 'millrace queue purge scans', confirm: 'scans' });
   await until('the queue is empty', async () => (await channel.checkQueue('scans')).messageCount === 0);
-  await act(buttonIn(page, 'Delete'), { effect: '0 ready', command: 'millrace queue delete scans --delete-topic', confirm: 'scans' });
+  await act(buttonIn(page, 'Delete'), { effect: 'It has no messages', command: 'millrace queue delete scans --delete-topic', confirm: 'scans' });
   await assertMissing((other) => other.checkQueue('scans'));
 }
 
@@ -125,7 +125,7 @@ async function rewind(page) {
   await go(page, '#/queues');
   await act(buttonIn(page, 'Create queue'), {
     fields: { Name: 'reports', Type: { option: 'Work queue on a topic' }, Topic: 'reports', 'Include existing records': true },
-    effect: 'starts with 1 message',
+    effect: 'the existing and the new records of topic reports',
     command: 'millrace queue create reports --topic reports --from-start',
   });
   await act(buttonIn(page, 'Purge'), { effect: 'Discards 1 waiting message', command: 'millrace queue purge reports', confirm: 'reports' });
@@ -167,13 +167,13 @@ async function amqpDefinitions(page) {
   assert.ok(JSON.parse(await readFile(await file.path())).queues.some(({ name }) => name === 'archive'));
   await linkIn(page, 'logs').click();
   await act(buttonIn(page, 'Unbind'), {
-    effect: 'from logs to archive',
+    effect: 'from logs to queue archive',
     command: 'millrace exchange unbind logs --queue archive',
     confirm: 'archive',
   });
   await send('logs', '', 'dropped');
   assert.equal((await channel.checkQueue('archive')).messageCount, 1);
-  await act(buttonIn(page, 'Delete'), { effect: 'Deletes the exchange', command: 'millrace exchange delete logs', confirm: 'logs' });
+  await act(buttonIn(page, 'Delete'), { effect: 'Deletes the fanout exchange logs', command: 'millrace exchange delete logs', confirm: 'logs' });
   await assertMissing((other) => other.checkExchange('logs'));
 }
 

@@ -71,6 +71,10 @@ async function restartOwnBroker(page) {
   await go(tail, '#/topic/orders/records?live=on');
   await tail.getByText('live', { exact: true }).waitFor();
 
+  const overview = await page.context().newPage();
+  await go(overview, '#/');
+  await overview.getByText('3 of 3 brokers online').waitFor();
+
   await go(page, '#/queue/letters');
   await buttonIn(page, 'Return all to source').click();
   await page.getByRole('dialog').locator('.primary').click();
@@ -80,6 +84,8 @@ async function restartOwnBroker(page) {
   await tail.getByText('interrupted', { exact: true }).waitFor();
   await page.getByText('The broker is not responding.').first().waitFor();
   await inspect(page, 'own-broker-down');
+  await overview.getByText('The state of the cluster is unknown').waitFor();
+  await inspect(overview, 'own-broker-down-overview');
   await broker('start 1');
 
   await publish('after the restart', 0);

@@ -1,5 +1,6 @@
-// Policies, and the message that blocks a queue.
+// Policies, the message that blocks a queue, and the steps of dead-letters.js.
 
+import { DEAD_LETTERS } from './dead-letters.js';
 import { act, base64, buttonIn, call, go, inspect, inspectAll, onPage, row, withBrowser } from './support.js';
 
 const PAGES = { policies: '#/policies', 'effective-values': '#/queue/jobs/settings' };
@@ -17,7 +18,7 @@ async function setPolicy(page) {
   await go(page, PAGES.policies);
   await act(buttonIn(page, 'Set policy'), {
     fields: { Name: 'short', Pattern: '^jobs', Definition: '{"max-length": 2, "dead-letter-exchange": "amq.fanout"}' },
-    effect: '3 messages would be dead-lettered',
+    effect: /3 messages would be dead-lettered.*would be dropped, because .* amq.fanout has no binding/s,
     command: `millrace policy set short '^jobs' '{"max-length": 2, "dead-letter-exchange": "amq.fanout"}' --apply-to queues`,
     picture: 'set-policy',
   });
@@ -37,6 +38,6 @@ async function deletePolicy(page) {
 }
 
 await withBrowser(async (browser) => {
-  await onPage(browser, 'desktop', blockedQueue, setPolicy);
+  await onPage(browser, 'desktop', ...DEAD_LETTERS, blockedQueue, setPolicy);
   await onPage(browser, 'phone', deletePolicy);
 });

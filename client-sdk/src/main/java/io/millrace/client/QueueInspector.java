@@ -5,8 +5,10 @@ import static io.millrace.v1.QueueServiceGrpc.getDescribeQueueMethod;
 import static io.millrace.v1.QueueServiceGrpc.getListConsumersMethod;
 import static io.millrace.v1.QueueServiceGrpc.getResolveDeadMessagesMethod;
 
+import io.millrace.client.cluster.ChangePlans;
 import io.millrace.client.cluster.UnaryCalls;
 import io.millrace.client.transport.Unary;
+import io.millrace.management.ChangeImpact;
 import io.millrace.management.wire.DeadMessageTally;
 import io.millrace.protocol.Faults;
 import io.millrace.v1.BrowseQueueRequest;
@@ -15,8 +17,10 @@ import io.millrace.v1.DeadMessageAction;
 import io.millrace.v1.DescribeQueueRequest;
 import io.millrace.v1.ListConsumersRequest;
 import io.millrace.v1.MessageView;
+import io.millrace.v1.PlanChangeRequest;
 import io.millrace.v1.ResolveDeadMessagesRequest;
 import io.millrace.v1.ResolveDeadMessagesResponse;
+import io.millrace.v1.ReturnedLetters;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -75,9 +79,11 @@ public final class QueueInspector {
      * The result of an action.
      *
      * @param groups the largest first; incomplete if there are more than 200
+     * @param ranges for a plan, where its messages are; a selection with these ranges leaves out those that arrive later
      */
-    public record Outcome(long messages, long skipped, List<Group> groups) {
+    public record Outcome(long messages, long skipped, List<Group> groups, List<OffsetRange> ranges) {
         public Outcome {
+            ranges = List.copyOf(ranges);
             groups = List.copyOf(groups);
         }
     }
@@ -152,6 +158,17 @@ public final class QueueInspector {
         return run(action, which, true);
     }
 
+    /** Returns what a planned {@link Action#RETURN} would do to the source queues and the other readers of their topics. */
+    public ChangeImpact impactOfReturn(Outcome planned) {
+        ReturnedLetters.Builder letters = ReturnedLetters.newBuilder();
+        planned.groups()
+                .forEach(group -> letters.addGroupsBuilder()
+                        .setSource(group.source())
+                        .setMessages(group.messages())
+                        .setProblem(group.problem()));
+        return new ChangePlans(brokers).plan(PlanChangeRequest.newBuilder().setReturnLetters(letters));
+    }
+
     /** Applies an action. After a failure, some messages may be resolved already. */
     public Outcome resolve(Action action, Selection which) {
         return run(action, which, false);
@@ -177,6 +194,7 @@ public final class QueueInspector {
                 all.getSkipped(),
                 all.getGroupsList().stream()
                         .map(one -> new Group(one.getSource(), one.getReason(), one.getMessages(), one.getProblem()))
-                        .toList());
+                        .toList(),
+                all.getSelectedList().stream().map(OffsetRange::fromWire).toList());
     }
 }

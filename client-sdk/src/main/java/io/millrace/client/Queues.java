@@ -1,6 +1,5 @@
 package io.millrace.client;
 
-import static io.millrace.v1.PolicyServiceGrpc.getPlanChangeMethod;
 import static io.millrace.v1.QueueServiceGrpc.getAlterQueueMethod;
 import static io.millrace.v1.QueueServiceGrpc.getBrowseQueueMethod;
 import static io.millrace.v1.QueueServiceGrpc.getCreateQueueMethod;
@@ -16,6 +15,7 @@ import static io.millrace.v1.QueueServiceGrpc.getRewindQueueMethod;
 import static io.millrace.v1.QueueServiceGrpc.getUnparkKeyMethod;
 
 import com.google.protobuf.ByteString;
+import io.millrace.client.cluster.ChangePlans;
 import io.millrace.client.cluster.UnaryCalls;
 import io.millrace.client.transport.BrokerAddress;
 import io.millrace.client.transport.SameName;
@@ -24,7 +24,6 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.management.ChangeImpact;
-import io.millrace.management.wire.PolicyWire;
 import io.millrace.v1.AlterQueueRequest;
 import io.millrace.v1.BrowseQueueRequest;
 import io.millrace.v1.BrowseQueueResponse;
@@ -219,10 +218,10 @@ public final class Queues {
 
     /** Returns what {@link #alter} would do to the waiting messages, and changes nothing. */
     public ChangeImpact planAlter(String queue, QueueSettings settings) {
-        PlanChangeRequest request = PlanChangeRequest.newBuilder()
-                .setAlterQueue(AlterQueueRequest.newBuilder().setQueue(queue).setSettings(settings(settings)))
-                .build();
-        return PolicyWire.decode(brokers.call(Unary.of(getPlanChangeMethod()), request));
+        return new ChangePlans(brokers)
+                .plan(PlanChangeRequest.newBuilder()
+                        .setAlterQueue(
+                                AlterQueueRequest.newBuilder().setQueue(queue).setSettings(settings(settings))));
     }
 
     /** Replaces all settings of a queue, so start from its current ones. The lease duration cannot be changed. */
@@ -246,6 +245,16 @@ public final class Queues {
         var unused = brokers.call(
                 Unary.of(getDeleteQueueMethod()),
                 DeleteQueueRequest.newBuilder().setQueue(queue).setForce(force).build());
+    }
+
+    /** Returns what {@link #delete} or {@link #deleteWithTopic} would do, and changes nothing. */
+    public ChangeImpact planDelete(String queue, boolean force, boolean withTopic) {
+        return new ChangePlans(brokers)
+                .plan(PlanChangeRequest.newBuilder()
+                        .setDeleteQueue(DeleteQueueRequest.newBuilder()
+                                .setQueue(queue)
+                                .setForce(force)
+                                .setDeleteTopic(withTopic)));
     }
 
     /**

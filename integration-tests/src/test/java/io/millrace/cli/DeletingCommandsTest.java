@@ -40,6 +40,7 @@ final class DeletingCommandsTest {
             entry("queue dead", List.of("QUEUE --discard")),
             entry("queue delete", List.of("QUEUE --delete-topic", "QUEUE --force")),
             entry("queue purge", List.of("QUEUE", "QUEUE --dead")),
+            entry("queue return", List.of()), // QueueCommandsTest has the cases that need consent.
             entry("schema delete", List.of("subject", "subject --permanent")),
             entry(
                     "topic alter",
@@ -55,7 +56,7 @@ final class DeletingCommandsTest {
             // The broker's program runs these. Its recovery has a confirmation of its own.
             "broker, inspect, cluster recover",
             // These acknowledge the messages that they pass on, as any consumer does.
-            "consume, work, queue get, queue return",
+            "consume, work, queue get",
             // These discard only what was never committed, or is still in the backup.
             "transaction abort, backup cancel",
             // These remove settings or positions. Every record stays, and some refuse while there is one.

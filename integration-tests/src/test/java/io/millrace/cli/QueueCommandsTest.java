@@ -5,9 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.client.Header;
+import io.millrace.client.MessagePage;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
+import io.millrace.client.QueueInspector;
 import io.millrace.client.QueueWorker;
+import io.millrace.management.ExchangeMessage;
+import io.millrace.management.QueueStatistics;
 import io.millrace.testing.FullStage;
 import io.millrace.testing.Nightly;
 import io.millrace.testkit.MillraceExtension;
@@ -155,5 +159,104 @@ class QueueCommandsTest {
         run(millrace, 0, "queue", "create", queue, "--topic", millrace.topic("scripted"));
         run(millrace, 2, "queue", "delete", queue, "--delete-topic");
         run(millrace, 0, "queue", "delete", queue, "--delete-topic", "--yes");
+    }
+
+    private String command(Sandbox millrace, int exitCode, String line) {
+        return run(millrace, exitCode, line.replace('\'', '"').split(" ", -1));
+    }
+
+    private static long ready(Sandbox millrace, String queue) {
+        QueueStatistics counts = millrace.client().amqpQueues().describe(queue).statistics();
+        return counts == null ? -1 : counts.ready();
+    }
+
+    private static void awaitReady(Sandbox millrace, String queue, long messages) {
+        await().atMost(Duration.ofMinutes(1)).until(() -> ready(millrace, queue) == messages);
+    }
+
+    @Test
+    void aReturnThatRepeatsTheWorkOfOthersNamesThemAndAsks(Sandbox millrace) {
+        String topic = millrace.topic("signups", 1);
+        String emails = millrace.name("emails");
+        String billing = millrace.name("billing");
+        String group = millrace.name("audit");
+        String letters = millrace.name("letters");
+        command(millrace, 0, "queue create " + letters + " --create-topic");
+        command(
+                millrace,
+                0,
+                "queue create " + emails + " --topic " + topic + " --max-failures 1 --dead-letters " + letters);
+        command(millrace, 0, "queue create " + billing + " --topic " + topic);
+        try (Producer producer = millrace.client().newProducer()) {
+            producer.send(ProducerRecord.of(topic, "ada".getBytes(UTF_8), new byte[1]))
+                    .join();
+        }
+        command(millrace, 0, "consume " + topic + " --group " + group + " --max 1");
+        run(millrace, 0, "work", emails, "--exec", "exit 65", "--max", "1");
+        awaitReady(millrace, letters, 1);
+
+        command(millrace, 2, "queue return " + letters);
+        assertThat(fake.err()).contains("queue " + billing + "; group " + group, "--yes");
+        assertThat(runOnTerminal(millrace, "no", "queue return " + letters)).isOne();
+        assertThat(ready(millrace, billing)).isOne();
+
+        assertThat(command(millrace, 0, "queue return " + letters + " --yes")).contains("1 dead message returned");
+        awaitReady(millrace, billing, 2);
+    }
+
+    @Test
+    void aDryRunShowsAllEffectsAndChangesNothing(Sandbox millrace) {
+        String exchange = millrace.name("failed");
+        String source = millrace.name("source");
+        String letters = millrace.name("source.dead");
+        String binding = exchange + " --queue " + letters + " --key " + source;
+        command(millrace, 0, "exchange declare " + exchange + " --type direct --auto-delete");
+        command(millrace, 0, "queue declare " + source + " --arguments {'x-dead-letter-exchange':'" + exchange + "'}");
+        command(millrace, 0, "queue declare " + letters);
+        command(millrace, 0, "exchange bind " + binding);
+
+        for (String change : List.of(
+                "exchange unbind " + binding,
+                "exchange delete " + exchange,
+                "queue delete " + letters + " --delete-topic")) {
+            assertThat(command(millrace, 0, change + " --dry-run"))
+                    .contains(
+                            "Deletes the auto-delete direct exchange " + exchange + ".",
+                            "Removes the binding from " + exchange + " to queue " + letters,
+                            "The dead letters of queue " + source + " would be dropped");
+        }
+        command(millrace, 5, "exchange delete " + exchange + " --if-unused --dry-run");
+        assertThat(millrace.client().exchanges().bindingsTo(letters)).hasSize(1);
+
+        command(millrace, 0, "exchange unbind " + binding);
+        assertThat(fake.err()).contains("Deletes the auto-delete", "queue " + source + " would be dropped");
+        String policy = "policy set " + source + " ^none$ {'dead-letter-exchange':'" + exchange + "'}";
+        command(millrace, 0, policy);
+        assertThat(fake.err()).contains(exchange + " does not exist");
+        assertThat(command(millrace, 0, policy + " --priority 1 --dry-run")).contains("Replaces policy " + source);
+    }
+
+    @Test
+    void rewoundMessagesAreReadyWithoutAConsumer(Sandbox millrace) {
+        String queue = millrace.name("rewound");
+        command(millrace, 0, "queue declare " + queue);
+        for (int i = 0; i < 4; i++) {
+            millrace.client().exchanges().publish(new ExchangeMessage("", queue, Map.of(), new byte[1]));
+        }
+        assertThat(millrace.client().amqpQueues().purge(queue)).isEqualTo(4);
+        millrace.client().exchanges().publish(new ExchangeMessage("", queue, Map.of(), new byte[1]));
+
+        command(millrace, 0, "queue rewind " + queue + " --to offset:1");
+        awaitReady(millrace, queue, 4);
+        assertThat(millrace.client()
+                        .queues()
+                        .inspect(queue)
+                        .browse(QueueInspector.View.READY, new MessagePage.Position(0, 0), 10)
+                        .messages())
+                .hasSize(4);
+        assertThat(command(millrace, 0, "queue delete " + queue + " --dry-run")).contains("has 4 ready");
+        assertThat(command(millrace, 0, "queue purge " + queue + " --dry-run")).contains("4 messages");
+        assertThat(command(millrace, 0, "queue purge " + queue + " --yes")).contains("4 messages");
+        awaitReady(millrace, queue, 0);
     }
 }

@@ -213,6 +213,22 @@ final class SecuredCommandsIT {
     }
 
     @Test
+    void removingReadKeepsTheSettingsThatWriteIncludes() throws IOException {
+        ok(asAdministrator("allow", "role:both", "read", "topic", "shared"));
+        ok(asAdministrator("allow", "role:both", "write", "topic", "shared"));
+        assertThat(String.join(
+                        "\n",
+                        ok(asAdministrator("rules", "remove", "role:both", "read", "topic", "shared"))
+                                .lines()))
+                .doesNotContain("describe_configs");
+        assertThat(String.join("\n", ok(asAdministrator("rules", "list")).lines()))
+                .contains("role:both describe_configs");
+        ok(asAdministrator("rules", "remove", "role:both", "write", "topic", "shared"));
+        assertThat(String.join("\n", ok(asAdministrator("rules", "list")).lines()))
+                .doesNotContain("role:both");
+    }
+
+    @Test
     void aRefusalDoesNotRevealWhetherTheTopicExists() throws IOException {
         ok(asAdministrator("topic", "create", "secret"));
         String token = file(secured.user("eve"));

@@ -18,6 +18,11 @@ abstract class RuleChange extends ClientCommand {
 
     abstract void change(MillraceClient client, List<Rule> changed);
 
+    /** Returns the rules to change, out of those that the parameters stand for. */
+    List<Rule> select(MillraceClient client, List<Rule> named) {
+        return named;
+    }
+
     @Override
     protected final void check() {
         try {
@@ -29,8 +34,9 @@ abstract class RuleChange extends ClientCommand {
 
     @Override
     protected final ExitCode run(MillraceClient client) {
-        change(client, rules);
-        rules.forEach(rule -> print(RuleParameters.text(rule)));
+        List<Rule> changed = select(client, rules);
+        change(client, changed);
+        changed.forEach(rule -> print(RuleParameters.text(rule)));
         return ExitCode.OK;
     }
 }

@@ -1,6 +1,7 @@
 package io.millrace.cli.access;
 
 import io.millrace.client.MillraceClient;
+import io.millrace.client.admin.Access.Operation;
 import io.millrace.client.admin.Access.Rule;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -22,6 +23,19 @@ final class RulesRemoveCommand extends RuleChange {
     @Override
     boolean isDenied() {
         return isDenied;
+    }
+
+    /** Both read and write include describe_configs, which stays while the other one is allowed. */
+    @Override
+    List<Rule> select(MillraceClient client, List<Rule> named) {
+        if (named.size() == 1) {
+            return named;
+        }
+        Rule rule = named.get(0);
+        Operation other = rule.operation() == Operation.READ ? Operation.WRITE : Operation.READ;
+        Rule sibling =
+                new Rule(false, rule.subject(), rule.address(), rule.kind(), rule.name(), rule.isPrefix(), other);
+        return client.access().rules().contains(sibling) ? List.of(rule) : named;
     }
 
     @Override

@@ -28,6 +28,9 @@ public final class ImpactOptions {
      */
     public void review(Terminal terminal, ChangeImpact impact, String name) throws IOException {
         PrintStream stream = isDryRun ? terminal.out() : terminal.err();
+        if (isDryRun) {
+            impact.effects().forEach(effect -> stream.println(Legible.text(effect)));
+        }
         impact.warnings().forEach(warning -> stream.println(Legible.text(warning)));
         if (isDryRun && !impact.removesMessages()) {
             stream.println("No waiting message would be removed.");

@@ -22,11 +22,12 @@ final class ExchangeUnroutableCommand extends ListingCommand {
         if (isForScripts()) {
             printValue(listing.exchanges());
         } else {
-            Table table = new Table("EXCHANGE", ">MESSAGES", "LAST", "LAST KEY");
+            Table table = new Table("EXCHANGE", ">MESSAGES", ">DEAD LETTERS", "LAST", "LAST KEY");
             for (UnroutableCount one : listing.exchanges()) {
                 table.row(
                         Words.exchange(one.exchange()),
                         Figures.count(one.messages()),
+                        Figures.count(one.deadLetters()),
                         Instant.ofEpochMilli(one.lastMillis()),
                         one.lastRoutingKey());
             }

@@ -3,6 +3,7 @@ package io.millrace.cli.local;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.millrace.common.InitMarker;
 import io.millrace.common.Threads;
+import io.millrace.text.Quote;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -16,11 +17,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** One broker of a local cluster: a process, and a thread that forwards its output. Thread safe. */
 final class LocalBroker {
+    private static final String HEAP = "512m";
+
     private final int id;
     private final Path directory;
     private final int port;
@@ -120,7 +124,7 @@ final class LocalBroker {
         ProcessBuilder builder = new ProcessBuilder(command);
         Map<String, String> environment = builder.environment();
         environment.put("MILLRACE_NO_BUILD", "1");
-        environment.putIfAbsent("MILLRACE_HEAP", "512m");
+        environment.putIfAbsent("MILLRACE_HEAP", HEAP);
         builder.redirectErrorStream(true);
         builder.redirectInput(ProcessBuilder.Redirect.from(new File("/dev/null")));
         Process started;
@@ -144,6 +148,10 @@ final class LocalBroker {
             }
             lines.accept("exited with code " + from.waitFor());
             Files.deleteIfExists(pidFile());
+            if (!isStopping()) {
+                lines.accept("To restart it, run this in another terminal, and stop it there when you are done: "
+                        + restartCommand());
+            }
         } catch (IOException e) {
             lines.accept("cannot read the broker's output: " + e);
         } catch (UncheckedIOException e) {
@@ -151,6 +159,15 @@ final class LocalBroker {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    private synchronized boolean isStopping() {
+        return isStopping;
+    }
+
+    private String restartCommand() {
+        return "MILLRACE_HEAP=" + System.getenv().getOrDefault("MILLRACE_HEAP", HEAP) + " "
+                + command.stream().map(Quote::forShell).collect(Collectors.joining(" "));
     }
 
     int id() {

@@ -4,7 +4,6 @@ import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.ListingCommand;
 import io.millrace.cli.output.Figures;
 import io.millrace.cli.output.Table;
-import io.millrace.client.MillraceClient;
 import io.millrace.client.QueueInspector;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -22,12 +21,25 @@ abstract class DeadMessageCommand extends ListingCommand {
     @Option(names = "--dry-run", description = "Show the affected messages without changing anything.")
     protected boolean dryRun;
 
+    /** Applies an action to the messages of its plan, and not to those that have arrived since. */
+    protected final QueueInspector.Outcome resolve(
+            QueueInspector queue,
+            QueueInspector.Action action,
+            QueueInspector.Selection which,
+            QueueInspector.Outcome planned) {
+        if (dryRun || planned.groups().isEmpty()) {
+            return planned;
+        }
+        // A broker of an older release reports no ranges.
+        return queue.resolve(
+                action,
+                planned.ranges().isEmpty()
+                        ? which
+                        : new QueueInspector.Selection(planned.ranges(), which.reason(), which.source()));
+    }
+
     /** @param effect ends the sentence that begins with the number of messages */
-    protected final ExitCode resolve(
-            MillraceClient client, QueueInspector.Action action, @Nullable String source, String effect) {
-        QueueInspector queue = client.queues().inspect(name);
-        QueueInspector.Selection which = selection(source);
-        QueueInspector.Outcome outcome = dryRun ? queue.plan(action, which) : queue.resolve(action, which);
+    protected final ExitCode report(QueueInspector.Outcome outcome, String effect) {
         if (isForScripts()) {
             printValue(outcome);
         } else {

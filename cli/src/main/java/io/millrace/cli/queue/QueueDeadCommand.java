@@ -40,20 +40,17 @@ final class QueueDeadCommand extends DeadMessageCommand {
 
     @Override
     protected ExitCode run(MillraceClient client) throws IOException {
-        if (!dryRun && !yes && !isConfirmed(client)) {
+        QueueInspector queue = client.queues().inspect(name);
+        QueueInspector.Action action = discards ? QueueInspector.Action.DISCARD : QueueInspector.Action.REDRIVE;
+        QueueInspector.Outcome planned = queue.plan(action, selection(null));
+        if (!dryRun && !yes && !isConfirmed(planned.messages())) {
             printError("Nothing was deleted.");
             return ExitCode.FAILURE;
         }
-        return discards
-                ? resolve(client, QueueInspector.Action.DISCARD, null, effect("discarded"))
-                : resolve(client, QueueInspector.Action.REDRIVE, null, "");
+        return report(resolve(queue, action, selection(null), planned), discards ? effect("discarded") : "");
     }
 
-    private boolean isConfirmed(MillraceClient client) throws IOException {
-        long messages = client.queues()
-                .inspect(name)
-                .plan(QueueInspector.Action.DISCARD, selection(null))
-                .messages();
+    private boolean isConfirmed(long messages) throws IOException {
         return Confirmation.isTyped(
                 terminal,
                 "Type the queue name to permanently discard " + Figures.count(messages, "dead message"),

@@ -2,10 +2,12 @@ package io.millrace.cli.queue;
 
 import io.millrace.cli.command.ClientCommand;
 import io.millrace.cli.command.Confirmation;
+import io.millrace.cli.command.DryRunOption;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.client.MillraceClient;
 import java.io.IOException;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -39,6 +41,9 @@ final class QueueDeleteCommand extends ClientCommand {
             description = "Confirm --force and --delete-topic without a prompt. Required if there is no terminal.")
     private boolean yes;
 
+    @Mixin
+    private DryRunOption preview = new DryRunOption();
+
     @Override
     protected void check() {
         if (needsConfirmation()) {
@@ -49,11 +54,17 @@ final class QueueDeleteCommand extends ClientCommand {
     }
 
     private boolean needsConfirmation() {
-        return (deletesTopic || force) && !yes;
+        return (deletesTopic || force) && !yes && !preview.isDryRun();
     }
 
     @Override
     protected ExitCode run(MillraceClient client) throws IOException {
+        if (preview.isDryRun() || !yes) {
+            preview.show(terminal, () -> client.queues().planDelete(name, force, deletesTopic));
+        }
+        if (preview.isDryRun()) {
+            return ExitCode.OK;
+        }
         if (needsConfirmation() && !isConfirmed(client)) {
             printError("Nothing was deleted.");
             return ExitCode.FAILURE;

@@ -1,8 +1,13 @@
 package io.millrace.cli.queue;
 
+import io.millrace.cli.command.Confirmation;
+import io.millrace.cli.command.DryRunOption;
 import io.millrace.cli.command.ExitCode;
+import io.millrace.cli.output.Legible;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.QueueInspector;
+import io.millrace.management.ChangeImpact;
+import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -22,8 +27,25 @@ final class QueueReturnCommand extends DeadMessageCommand {
     @Option(names = "--source", paramLabel = "QUEUE", description = "Only messages that this queue dead-lettered.")
     private @Nullable String source;
 
+    @Option(
+            names = {"-y", "--yes"},
+            description =
+                    "Do not prompt if other readers of a topic would get the messages again, or if a full queue would lose messages. Required for that if there is no terminal.")
+    private boolean yes;
+
     @Override
-    protected ExitCode run(MillraceClient client) {
-        return resolve(client, QueueInspector.Action.RETURN, source, effect("returned"));
+    protected ExitCode run(MillraceClient client) throws IOException {
+        QueueInspector queue = client.queues().inspect(name);
+        QueueInspector.Outcome planned = queue.plan(QueueInspector.Action.RETURN, selection(source));
+        ChangeImpact impact = DryRunOption.ifSupported(() -> queue.impactOfReturn(planned));
+        impact.warnings().forEach(warning -> terminal.err().println(Legible.text(warning)));
+        if (!dryRun && !yes && (impact.repeatsMessages() || impact.removesMessages())) {
+            Confirmation.requireTerminal(terminal, "return the messages anyway");
+            if (!Confirmation.isTyped(terminal, "Type '" + name + "' to continue", name)) {
+                printError("Nothing was returned.");
+                return ExitCode.FAILURE;
+            }
+        }
+        return report(resolve(queue, QueueInspector.Action.RETURN, selection(source), planned), effect("returned"));
     }
 }

@@ -12,9 +12,11 @@ import static io.millrace.v1.ExchangeServiceGrpc.getTestRouteMethod;
 import static io.millrace.v1.ExchangeServiceGrpc.getUnbindMethod;
 
 import io.millrace.client.MillraceException;
+import io.millrace.client.cluster.ChangePlans;
 import io.millrace.client.cluster.UnaryCalls;
 import io.millrace.client.transport.Unary;
 import io.millrace.management.BindingDefinition;
+import io.millrace.management.ChangeImpact;
 import io.millrace.management.ExchangeDefinition;
 import io.millrace.management.ExchangeMessage;
 import io.millrace.management.RouteReport;
@@ -29,6 +31,7 @@ import io.millrace.v1.DescribeExchangeRequest;
 import io.millrace.v1.ListBindingsRequest;
 import io.millrace.v1.ListExchangesRequest;
 import io.millrace.v1.ListUnroutableRequest;
+import io.millrace.v1.PlanChangeRequest;
 import io.millrace.v1.PublishMessageRequest;
 import io.millrace.v1.TestRouteRequest;
 import io.millrace.v1.UnbindRequest;
@@ -84,6 +87,14 @@ public final class Exchanges {
         var unused = brokers.call(Unary.of(getDeleteExchangeMethod()), request);
     }
 
+    /** Returns what {@link #delete} would do, and changes nothing. */
+    public ChangeImpact planDelete(String name, boolean ifUnused) {
+        return new ChangePlans(brokers)
+                .plan(PlanChangeRequest.newBuilder()
+                        .setDeleteExchange(
+                                DeleteExchangeRequest.newBuilder().setName(name).setIfUnused(ifUnused)));
+    }
+
     /** Returns the bindings that the client may describe, without the implicit ones of the default exchange. */
     public List<BindingDefinition> bindings() {
         return bindings(ListBindingsRequest.getDefaultInstance());
@@ -119,6 +130,13 @@ public final class Exchanges {
                 .setBinding(DefinitionWire.encode(binding))
                 .build();
         return brokers.call(Unary.of(getUnbindMethod()), request).getRemoved();
+    }
+
+    /** Returns what {@link #unbind} would do, and changes nothing. */
+    public ChangeImpact planUnbind(BindingDefinition binding) {
+        return new ChangePlans(brokers)
+                .plan(PlanChangeRequest.newBuilder()
+                        .setUnbind(UnbindRequest.newBuilder().setBinding(DefinitionWire.encode(binding))));
     }
 
     /** Routes a message, and waits until all its queues have stored it. Returns false if it was routed to none. */

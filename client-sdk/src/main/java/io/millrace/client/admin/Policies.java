@@ -3,10 +3,10 @@ package io.millrace.client.admin;
 import static io.millrace.v1.PolicyServiceGrpc.getDeletePolicyMethod;
 import static io.millrace.v1.PolicyServiceGrpc.getDescribeEffectivePolicyMethod;
 import static io.millrace.v1.PolicyServiceGrpc.getListPoliciesMethod;
-import static io.millrace.v1.PolicyServiceGrpc.getPlanChangeMethod;
 import static io.millrace.v1.PolicyServiceGrpc.getSetPolicyMethod;
 
 import io.millrace.client.MillraceException;
+import io.millrace.client.cluster.ChangePlans;
 import io.millrace.client.cluster.UnaryCalls;
 import io.millrace.client.transport.Unary;
 import io.millrace.management.ChangeImpact;
@@ -49,7 +49,7 @@ public final class Policies {
 
     /** Returns what {@link #set} would do, and changes nothing. */
     public ChangeImpact planSet(PolicyDefinition policy) {
-        return plan(PlanChangeRequest.newBuilder().setSetPolicy(setRequest(policy)));
+        return new ChangePlans(brokers).plan(PlanChangeRequest.newBuilder().setSetPolicy(setRequest(policy)));
     }
 
     /** Deletes a policy, and returns whether it existed. Its queues and exchanges get the next matching one. */
@@ -60,7 +60,7 @@ public final class Policies {
 
     /** Returns what {@link #delete} would do, and changes nothing. */
     public ChangeImpact planDelete(Kind kind, String name) {
-        return plan(PlanChangeRequest.newBuilder().setDeletePolicy(deleteRequest(kind, name)));
+        return new ChangePlans(brokers).plan(PlanChangeRequest.newBuilder().setDeletePolicy(deleteRequest(kind, name)));
     }
 
     /** Returns the values in force for an AMQP queue, and their sources. A native queue has none. */
@@ -71,10 +71,6 @@ public final class Policies {
     /** Returns the policy and the alternate exchange of an exchange. */
     public EffectivePolicy ofExchange(String exchange) {
         return effective(DescribeEffectivePolicyRequest.newBuilder().setExchange(exchange));
-    }
-
-    private ChangeImpact plan(PlanChangeRequest.Builder request) {
-        return PolicyWire.decode(brokers.call(Unary.of(getPlanChangeMethod()), request.build()));
     }
 
     private EffectivePolicy effective(DescribeEffectivePolicyRequest.Builder request) {

@@ -41,6 +41,12 @@ public final class DeadMessageTally {
         part.getGroupsList()
                 .forEach(group -> count(group.toBuilder().clearMessages().build(), group.getMessages()));
         leave(part.getRemainingList());
+        select(part.getSelectedList());
+    }
+
+    /** Adds ranges in which a dry run has selected messages. */
+    public void select(List<PartitionRange> ranges) {
+        totals.addAllSelected(ranges);
     }
 
     /** Adds ranges for the next call. */

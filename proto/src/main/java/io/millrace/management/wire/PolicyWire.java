@@ -15,6 +15,9 @@ import java.util.List;
 
 /** Converts policies, their effective values and the impact of their changes. Pure. */
 public final class PolicyWire {
+    /** The error of PlanChange for a request without a change. A broker also answers so if it does not know the change. */
+    public static final String NO_CHANGE = "The request must contain a change.";
+
     private PolicyWire() {}
 
     public static Kind kind(boolean isOperator) {
@@ -39,6 +42,8 @@ public final class PolicyWire {
                 .setDeadLettered(impact.deadLettered())
                 .setExact(impact.isExact())
                 .addAllWarnings(impact.warnings())
+                .addAllEffects(impact.effects())
+                .setRepeatsMessages(impact.repeatsMessages())
                 .build();
     }
 
@@ -82,7 +87,9 @@ public final class PolicyWire {
                 wire.getDropped(),
                 wire.getDeadLettered(),
                 wire.getExact(),
-                List.copyOf(wire.getWarningsList()));
+                List.copyOf(wire.getWarningsList()),
+                List.copyOf(wire.getEffectsList()),
+                wire.getRepeatsMessages());
     }
 
     public static EffectivePolicy decode(DescribeEffectivePolicyResponse wire) {

@@ -48,7 +48,9 @@ public final class RouteWire {
                     .setExchange(count.exchange())
                     .setMessages(count.messages())
                     .setLastMillis(count.lastMillis())
-                    .setLastRoutingKey(count.lastRoutingKey());
+                    .setLastRoutingKey(count.lastRoutingKey())
+                    .setDeadLetters(count.deadLetters())
+                    .setLastHadRoute(count.lastHadRoute());
         }
         return wire.addAllMissingBrokers(listing.missingBrokers()).build();
     }
@@ -77,7 +79,12 @@ public final class RouteWire {
     public static UnroutableCount.Listing decode(ListUnroutableResponse wire) {
         List<UnroutableCount> counts = wire.getExchangesList().stream()
                 .map(one -> new UnroutableCount(
-                        one.getExchange(), one.getMessages(), one.getLastMillis(), one.getLastRoutingKey()))
+                        one.getExchange(),
+                        one.getMessages(),
+                        one.getLastMillis(),
+                        one.getLastRoutingKey(),
+                        one.getDeadLetters(),
+                        one.getLastHadRoute()))
                 .toList();
         return new UnroutableCount.Listing(counts, wire.getMissingBrokersList());
     }

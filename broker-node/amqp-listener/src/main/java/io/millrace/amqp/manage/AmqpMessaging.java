@@ -6,23 +6,29 @@ import io.millrace.amqp.queue.Declaration;
 import io.millrace.amqp.queue.Vhosts;
 import io.millrace.amqp.server.Services;
 import io.millrace.amqp.topology.AmqpExchanges;
+import io.millrace.amqp.topology.ExchangesByVhost;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ClientMethod;
 import io.millrace.amqp.wire.Names;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.manage.DeadLetterRoutes;
 import io.millrace.broker.manage.Declarations;
 import io.millrace.broker.manage.DefinitionFile;
 import io.millrace.broker.manage.JsonValues;
 import io.millrace.broker.manage.Messaging;
 import io.millrace.broker.manage.QueueMeter;
+import io.millrace.broker.manage.Topology;
 import io.millrace.broker.metadata.exchange.BindingEntry;
 import io.millrace.broker.metadata.exchange.ExchangeEntry;
 import io.millrace.broker.metadata.exchange.ExchangeSet;
+import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.replica.MetadataCopy;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
 import io.millrace.fields.Fields;
 import io.millrace.management.BindingDefinition;
@@ -60,6 +66,7 @@ public final class AmqpMessaging implements Messaging {
     private final QueueMeter meter;
     private final BlockingCalls calls;
     private final MessageTransfers transfers;
+    private final ExchangesByVhost vhosts;
     private final TopologyChanges changes;
 
     public AmqpMessaging(Services services, Partitions partitions, QueueMeter meter, EventLoopGroup loops) {
@@ -68,10 +75,12 @@ public final class AmqpMessaging implements Messaging {
         this.meter = meter;
         this.calls = new BlockingCalls(services.admission(), services.nanos());
         this.transfers = new MessageTransfers(services, calls, loops);
-        this.changes = new AppliedChanges(services, calls);
+        this.vhosts = services.exchanges();
+        this.changes = new AppliedChanges(services, vhosts, calls);
     }
 
-    private AmqpMessaging(AmqpMessaging real, TopologyChanges changes) {
+    private AmqpMessaging(AmqpMessaging real, ExchangesByVhost vhosts, TopologyChanges changes) {
+        this.vhosts = vhosts;
         this.services = real.services;
         this.partitions = real.partitions;
         this.meter = real.meter;
@@ -82,7 +91,18 @@ public final class AmqpMessaging implements Messaging {
 
     @Override
     public Declarations preview() {
-        return new AmqpMessaging(this, new PreviewedChanges(services));
+        return new AmqpMessaging(this, vhosts, new PreviewedChanges(services));
+    }
+
+    @Override
+    public Topology on(MetadataCopy copy) {
+        ExchangesByVhost copied = vhosts.on(copy);
+        return new AmqpMessaging(this, copied, new CopiedChanges(new AppliedChanges(services, copied, calls), copy));
+    }
+
+    @Override
+    public DeadLetterRoutes deadLetters(Namespace namespace, ClusterImage image) {
+        return vhosts.of(namespace).deadLetters(image);
     }
 
     @Override
@@ -159,7 +179,7 @@ public final class AmqpMessaging implements Messaging {
                 caller,
                 method,
                 "exchange/" + name,
-                () -> services.exchanges().of(caller.namespace()).delete(method).thenApply(done -> true));
+                () -> vhosts.of(caller.namespace()).delete(method).thenApply(done -> true));
     }
 
     // ---- bindings

@@ -5,15 +5,16 @@ import io.millrace.amqp.server.Rights;
 import io.millrace.amqp.server.Services;
 import io.millrace.amqp.topology.AmqpExchanges;
 import io.millrace.amqp.topology.AmqpQueues;
+import io.millrace.amqp.topology.ExchangesByVhost;
 import io.millrace.amqp.wire.ClientMethod;
 import io.millrace.broker.access.Caller;
 import java.util.function.Consumer;
 
 /** Stores the changes. Thread safe. */
-record AppliedChanges(Services services, BlockingCalls calls) implements TopologyChanges {
+record AppliedChanges(Services services, ExchangesByVhost vhosts, BlockingCalls calls) implements TopologyChanges {
     @Override
     public boolean declareExchange(Caller caller, ClientMethod.ExchangeDeclare method) {
-        AmqpExchanges exchanges = services.exchanges().of(caller.namespace());
+        AmqpExchanges exchanges = vhosts.of(caller.namespace());
         boolean isNew = exchanges.find(method.exchange()) == null;
         return calls.run(
                 caller,
@@ -50,7 +51,7 @@ record AppliedChanges(Services services, BlockingCalls calls) implements Topolog
 
     @Override
     public boolean bind(Caller caller, ClientMethod.Bind method, boolean isStored) {
-        AmqpExchanges exchanges = services.exchanges().of(caller.namespace());
+        AmqpExchanges exchanges = vhosts.of(caller.namespace());
         return calls.run(caller, method, "exchange/" + method.source(), () -> {
             exchanges.checkBind(method);
             if (method.isQueue() && (method.isAdded() || isStored)) {

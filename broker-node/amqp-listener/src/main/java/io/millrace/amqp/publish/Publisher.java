@@ -106,7 +106,9 @@ public final class Publisher {
                 source.topic(),
                 source.entry().sourceName(),
                 letter.head().exchange(),
-                letter.head().routingKey());
+                letter.head().routingKey(),
+                letter.exchanges()
+                        .hasRoute(letter.head().exchange(), letter.head().routingKey()));
     }
 
     public ReplyRoutes replies() {

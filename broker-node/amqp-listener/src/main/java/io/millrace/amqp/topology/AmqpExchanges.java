@@ -7,6 +7,7 @@ import io.millrace.amqp.queue.Replies;
 import io.millrace.amqp.queue.Vhosts;
 import io.millrace.amqp.route.Binding;
 import io.millrace.amqp.route.Binding.Destination;
+import io.millrace.amqp.route.DeadLetterPaths;
 import io.millrace.amqp.route.Delay;
 import io.millrace.amqp.route.ExchangeKind;
 import io.millrace.amqp.route.ExchangeMatcher;
@@ -29,6 +30,7 @@ import io.millrace.broker.metadata.exchange.ExchangeSet;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.policy.PolicySet;
 import io.millrace.broker.metadata.policy.PolicyTarget;
+import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
@@ -55,6 +57,7 @@ public final class AmqpExchanges {
 
     private final Namespace namespace;
     private final Core core;
+    private final MetadataShard metadata;
     private final AmqpQueues queues;
     private final Executor calls;
     private volatile Prepared prepared =
@@ -73,7 +76,8 @@ public final class AmqpExchanges {
     }
 
     /** @param calls runs calls that block */
-    AmqpExchanges(Namespace namespace, Core core, AmqpQueues queues, Executor calls) {
+    AmqpExchanges(Namespace namespace, Core core, MetadataShard metadata, AmqpQueues queues, Executor calls) {
+        this.metadata = metadata;
         this.namespace = namespace;
         this.core = core;
         this.queues = queues;
@@ -85,11 +89,11 @@ public final class AmqpExchanges {
     }
 
     private ExchangeSet stored() {
-        return core.partitions().image().exchanges(namespace);
+        return metadata.image().exchanges(namespace);
     }
 
     private RoutingShares shares() {
-        return new RoutingShares(core.partitions().image(), namespace);
+        return new RoutingShares(metadata.image(), namespace);
     }
 
     private String named(String exchange) {
@@ -104,10 +108,18 @@ public final class AmqpExchanges {
 
     @SuppressWarnings("ReferenceEquality") // equals would compare all bindings, for each message
     private Prepared current() {
-        ClusterImage image = core.partitions().image();
+        Prepared before = prepared;
+        Prepared next = prepare(metadata.image(), before);
+        if (next != before) {
+            prepared = next;
+        }
+        return next;
+    }
+
+    @SuppressWarnings("ReferenceEquality") // equals would compare all bindings, for each message
+    private Prepared prepare(ClusterImage image, Prepared before) {
         ExchangeSet now = image.exchanges(namespace);
         PolicySet policies = image.policies(namespace);
-        Prepared before = prepared;
         if (before.source() == now
                 && before.policies() == policies
                 && !before.exchanges().isEmpty()) {
@@ -123,9 +135,7 @@ public final class AmqpExchanges {
             exchanges.put(entry.name(), one);
             byName.put(entry.name(), one.exchange());
         }
-        Prepared next = new Prepared(now, policies, exchanges, new RouteTable(byName));
-        prepared = next;
-        return next;
+        return new Prepared(now, policies, exchanges, new RouteTable(byName));
     }
 
     private static ExchangeMatcher prepare(ExchangeEntry entry, PolicySet policies) {
@@ -203,6 +213,16 @@ public final class AmqpExchanges {
                 .explain(exchange, queue -> queues.find(namespace.qualify(queue)) != null);
     }
 
+    /** Returns whether a message with a routing key and no headers would reach a queue. */
+    public boolean hasRoute(String exchange, String key) {
+        return !deadLetters(metadata.image()).queues(exchange, key).isEmpty();
+    }
+
+    /** Returns the routes that dead letters have in an image. */
+    public DeadLetterPaths deadLetters(ClusterImage image) {
+        return new DeadLetterPaths(image, namespace, prepare(image, current()).table());
+    }
+
     // ---- changes
 
     /**
@@ -226,9 +246,9 @@ public final class AmqpExchanges {
         beforeCreation.run();
         return change(name, () -> {
             shares().checkExchange(RoutingMemory.of(entry));
-            core.partitions().image().policies(namespace).checkName(PolicyTarget.EXCHANGE, name);
+            metadata.image().policies(namespace).checkName(PolicyTarget.EXCHANGE, name);
             try {
-                core.metadata().namespaces().put(namespace, entry);
+                metadata.namespaces().put(namespace, entry);
             } catch (FaultException e) {
                 ExchangeEntry faster = stored().get(name);
                 if (faster == null) {
@@ -292,7 +312,7 @@ public final class AmqpExchanges {
                 throw AmqpException.preconditionFailed(named(name) + " in use");
             }
             if (known != null) {
-                core.metadata().namespaces().removeExchange(namespace, name, method.ifUnused());
+                metadata.namespaces().removeExchange(namespace, name, method.ifUnused());
             }
         });
     }
@@ -341,9 +361,9 @@ public final class AmqpExchanges {
             if (method.isAdded()) {
                 checkTarget(method);
                 shares().checkBinding(source == null ? 0 : RoutingMemory.of(source, binding));
-                core.metadata().namespaces().bind(namespace, method.source(), binding);
+                metadata.namespaces().bind(namespace, method.source(), binding);
             } else {
-                core.metadata().namespaces().unbind(namespace, method.source(), binding);
+                metadata.namespaces().unbind(namespace, method.source(), binding);
             }
         });
     }
@@ -354,7 +374,7 @@ public final class AmqpExchanges {
             return;
         }
         String queue = method.destination();
-        for (QueueSource topic : new QueueStorage(core.metadata()::image).sources(namespace.qualify(queue))) {
+        for (QueueSource topic : new QueueStorage(metadata::image).sources(namespace.qualify(queue))) {
             core.logins().refusedAuthor(Route.binding(namespace, queue, topic)).ifPresent(user -> {
                 throw new AmqpException(
                         ReplyCode.ACCESS_REFUSED,

@@ -23,6 +23,7 @@ import io.millrace.broker.metadata.policy.PolicyKey;
 import io.millrace.broker.metadata.policy.PolicySet;
 import io.millrace.broker.metadata.policy.PolicyTarget;
 import io.millrace.broker.metadata.policy.QueueConfig;
+import io.millrace.broker.metadata.replica.MetadataCopy;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.name.TopicName;
@@ -206,6 +207,11 @@ public final class AmqpQueues {
             throw AmqpException.preconditionFailed(e.fault().message());
         }
         return typed.forNewQueue();
+    }
+
+    /** Creates a queue on a copy of the metadata. */
+    public void planCreate(QualifiedName name, Declaration wanted, MetadataCopy copy) {
+        topics.planCreate(name, checkNew(name, wanted), copy);
     }
 
     /** Checks another declaration of a queue. One without a type matches a classic queue, and one of the default type. */

@@ -9,6 +9,7 @@ import io.millrace.broker.forward.queue.ListenerQueues;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.replica.MetadataCopy;
 import io.millrace.broker.metadata.topic.QueueDrain;
 import io.millrace.broker.metadata.topic.Topics;
 import io.millrace.broker.name.QualifiedName;
@@ -63,16 +64,29 @@ final class QueueTopics {
      * @param declared is stored with the topic
      */
     CompletableFuture<Boolean> create(QualifiedName queue, Declaration declaration, Map<String, String> declared) {
-        String name = queue.name();
-        QueueEntry.Settings settings = declaration.settings();
+        return declares.declare(
+                        ListenerQueues.caller(queue.namespace()),
+                        topic(queue.name(), declaration, declared),
+                        queue.name(),
+                        declaration.settings())
+                .thenApply(done -> true);
+    }
+
+    void planCreate(QualifiedName queue, Declaration declaration, MetadataCopy copy) {
+        declares.planDeclare(
+                ListenerQueues.caller(queue.namespace()),
+                topic(queue.name(), declaration, declaration.stored()),
+                queue.name(),
+                declaration.settings(),
+                copy);
+    }
+
+    private Topics.Request topic(String name, Declaration declaration, Map<String, String> declared) {
         // Another topic may have the queue's name, or a deleted queue's topic may still have it: add a random part.
         String readable = TopicName.withLegalCharacters(name.substring(0, Math.min(name.length(), TOPIC_NAME_ROOM)));
         String topic = "amqp-" + readable + "-"
                 + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
-        Topics.Request wanted =
-                new Topics.Request(topic, 1, 0, Placement.CLIENT, topicConfig(declaration), "", declared);
-        return declares.declare(ListenerQueues.caller(queue.namespace()), wanted, name, settings)
-                .thenApply(done -> true);
+        return new Topics.Request(topic, 1, 0, Placement.CLIENT, topicConfig(declaration), "", declared);
     }
 
     /** Finished messages stay readable within a time and a size; unfinished ones stay. */

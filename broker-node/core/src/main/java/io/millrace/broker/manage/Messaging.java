@@ -1,6 +1,9 @@
 package io.millrace.broker.manage;
 
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.replica.MetadataCopy;
+import io.millrace.broker.name.Namespace;
 import io.millrace.management.BindingDefinition;
 import io.millrace.management.ExchangeDefinition;
 import io.millrace.management.ExchangeMessage;
@@ -23,19 +26,14 @@ import java.util.concurrent.CompletableFuture;
  * <p>Faults: NOT_AUTHORIZED, UNKNOWN_EXCHANGE, UNKNOWN_QUEUE, INVALID_REQUEST for an invalid value or a conflict with
  * what exists, INVALID_CONFIG for a type or a feature that Millrace does not have.
  */
-public interface Messaging extends Declarations {
+public interface Messaging extends Topology {
     /** Includes the built-in exchanges, and the default exchange, whose name is empty. */
     List<ExchangeDefinition> exchanges(Caller caller);
 
     ExchangeDefinition exchange(Caller caller, String name);
 
-    void deleteExchange(Caller caller, String name, boolean ifUnused);
-
     /** Omits the implicit bindings of the default exchange. */
     List<BindingDefinition> bindings(Caller caller);
-
-    /** Returns false if there was no such binding. */
-    boolean unbind(Caller caller, BindingDefinition binding);
 
     /** Includes the queues that other protocols have created. */
     List<QueueDefinition> queues(Caller caller);
@@ -72,6 +70,12 @@ public interface Messaging extends Declarations {
 
     /** Returns declarations that are checked, each as if the earlier ones had been made, but not stored. */
     Declarations preview();
+
+    /** Returns the operations for a dry run. They change only a copy of the metadata. */
+    Topology on(MetadataCopy copy);
+
+    /** Returns the routes that the dead letters of a namespace have in an image. */
+    DeadLetterRoutes deadLetters(Namespace namespace, ClusterImage image);
 
     /** Returns the checks that a starting broker applies to its definitions file. */
     DefinitionFile.Checks startChecks();

@@ -107,20 +107,20 @@ public record Policies(PolicyAdmin admin, Messaging messaging) {
 
         List<String> warnings = new ArrayList<>();
         if (removals.size() > 1) {
-            warnings.add("In " + RuleChange.count(removals.size(), "queue") + ", " + (isExact ? "" : "up to ")
-                    + RuleChange.count(dropped, "message") + " would be dropped and "
-                    + RuleChange.count(deadLettered, "message") + " dead-lettered.");
+            warnings.add("In " + Phrases.count(removals.size(), "queue") + ", " + (isExact ? "" : "up to ")
+                    + Phrases.count(dropped, "message") + " would be dropped and "
+                    + Phrases.count(deadLettered, "message") + " dead-lettered.");
         }
         removals.stream().limit(NAMED_QUEUES).map(Removal::sentence).forEach(warnings::add);
         if (uncounted > 0) {
-            warnings.add(RuleChange.count(uncounted, "queue") + " could not be counted, and may lose messages.");
+            warnings.add(Phrases.count(uncounted, "queue") + " could not be counted, and may lose messages.");
         }
         if (expiring > 0) {
-            warnings.add(RuleChange.count(expiring, "queue")
+            warnings.add(Phrases.count(expiring, "queue")
                     + " without consumers would be deleted if left unused, with all bindings and delayed messages.");
         }
         if (unprotected > 0) {
-            warnings.add(RuleChange.count(unprotected, "queue")
+            warnings.add(Phrases.count(unprotected, "queue")
                     + " would have no dead-letter exchange, and would drop rejected and expired messages.");
         }
         warnings.addAll(notes);

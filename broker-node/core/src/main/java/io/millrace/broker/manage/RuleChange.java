@@ -1,10 +1,11 @@
 package io.millrace.broker.manage;
 
+import static io.millrace.broker.manage.Phrases.count;
+
 import io.millrace.broker.metadata.image.QueueLimits;
 import io.millrace.broker.metadata.image.QueuePolicy;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
 import io.millrace.management.QueueStatistics;
-import java.util.Locale;
 import java.util.function.ToLongFunction;
 
 /** A change of the rules of one queue, and what it does to the messages that wait. Pure. */
@@ -24,10 +25,6 @@ record RuleChange(String queue, int partitions, QueuePolicy before, QueuePolicy 
     static RuleChange of(Named before, Named after) {
         return new RuleChange(
                 before.queue().name(), before.topic().partitions().size(), before.policy(), after.policy());
-    }
-
-    static String count(long number, String noun) {
-        return String.format(Locale.ROOT, "%,d %s%s", number, noun, number == 1 ? "" : "s");
     }
 
     /** Whether the change can remove messages, so that they have to be counted. */

@@ -52,13 +52,16 @@ public final class UnroutableMeter {
 
     /** Counts a message to an existing exchange. */
     public void add(QualifiedName exchange, String routingKey) {
+        add(exchange, new UnroutableCount(exchange.name(), 1, clock.millis(), routingKey, 0, false));
+    }
+
+    private void add(QualifiedName exchange, UnroutableCount count) {
         total.increment();
-        counts.merge(
-                exchange, new UnroutableCount(exchange.name(), 1, clock.millis(), routingKey), UnroutableCount::plus);
+        counts.merge(exchange, count, UnroutableCount::plus);
     }
 
     /** Counts a dead letter that is dropped, and logs the first one of each exchange. */
-    public void addDeadLetter(Topic source, String queue, String exchange, String routingKey) {
+    public void addDeadLetter(Topic source, String queue, String exchange, String routingKey, boolean hadRoute) {
         QualifiedName name = source.namespace().qualify(exchange);
         if (letterSources.put(name, source.id()) == null) {
             LOG.warn(
@@ -68,7 +71,7 @@ public final class UnroutableMeter {
                     source.namespace().qualify(queue),
                     exchange);
         }
-        add(name, routingKey);
+        add(name, new UnroutableCount(exchange, 1, clock.millis(), routingKey, 1, hadRoute));
     }
 
     public long total() {
@@ -122,6 +125,12 @@ public final class UnroutableMeter {
                 count.exchange().isEmpty() ? Resource.queue(count.lastRoutingKey()) : Resource.topic(count.exchange());
         return caller.may(Operation.READ, source)
                 ? count
-                : new UnroutableCount(count.exchange(), count.messages(), count.lastMillis(), "");
+                : new UnroutableCount(
+                        count.exchange(),
+                        count.messages(),
+                        count.lastMillis(),
+                        "",
+                        count.deadLetters(),
+                        count.lastHadRoute());
     }
 }

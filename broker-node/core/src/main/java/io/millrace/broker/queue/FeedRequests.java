@@ -189,7 +189,9 @@ final class FeedRequests {
     void startPurge() {
         if (isPurging() && !isPurgeStarted && (!keepsDelayed() || scan.cursor() >= purgeEnd)) {
             isPurgeStarted = true;
-            writePurge(purgeEnd, 0);
+            long to = purgeEnd;
+            // The command cancels a rewind, but does not count its messages.
+            log.read(counts::rewound, rewound -> writePurge(to, rewound));
         }
     }
 

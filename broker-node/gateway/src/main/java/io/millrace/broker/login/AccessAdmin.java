@@ -20,6 +20,7 @@ import io.millrace.broker.access.TokenText;
 import io.millrace.broker.access.User;
 import io.millrace.broker.metadata.image.AccessChanges;
 import io.millrace.broker.metadata.quota.SharedLimit;
+import io.millrace.broker.metadata.replica.MetadataCopy;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
@@ -67,6 +68,11 @@ public final class AccessAdmin {
         this.metadata = metadata;
         this.clock = clock;
         this.random = random;
+    }
+
+    /** Returns these operations for a dry run. */
+    public AccessAdmin on(MetadataCopy copy) {
+        return new AccessAdmin(copy.shard(), clock, random);
     }
 
     /** A new token, and its text, which cannot be read again. */

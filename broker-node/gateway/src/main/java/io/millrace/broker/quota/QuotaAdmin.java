@@ -56,7 +56,8 @@ public record QuotaAdmin(MetadataShard metadata, QuotaManager quotas) {
         });
         if (!validateOnly && !changes.isEmpty()) {
             change.with(detail.toString()).run(() -> metadata.changeQuotas(changes));
-            LOG.info("Changed the quotas of {} {}: {}", entity.type().word(), entity.name(), detail);
+            metadata.changeLog(LOG)
+                    .info("Changed the quotas of {} {}: {}", entity.type().word(), entity.name(), detail);
         } else if (metadata.image().changeQuotas(changes) instanceof ClusterImage.Outcome.Refused refused) {
             throw refused.fault().asException();
         }

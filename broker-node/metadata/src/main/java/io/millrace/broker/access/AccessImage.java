@@ -63,6 +63,15 @@ public final class AccessImage {
         return Collections.unmodifiableSortedSet(stored);
     }
 
+    /** Returns a hash of the rules that apply to a user. */
+    public int rulesHash(User user) {
+        Set<String> subjects = user.subjects();
+        return stored.stream()
+                .filter(rule -> subjects.contains(rule.subject()) || CertificateName.in(rule) != null)
+                .mapToInt(rule -> rule.toString().hashCode())
+                .sum();
+    }
+
     public Rules rules() {
         return rules;
     }

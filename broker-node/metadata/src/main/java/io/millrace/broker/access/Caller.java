@@ -45,6 +45,25 @@ public record Caller(
         return new Caller(user, address, login, other, access);
     }
 
+    /** Returns the same caller for a dry run. The audit log gets its refusals, but not its changes. */
+    public Caller forDryRun() {
+        if (access == null) {
+            return this;
+        }
+        Audit audit = access.audit();
+        Audit refusals = (caller, operation, resource, result) -> {
+            if (result.outcome() == Audit.Outcome.REFUSED) {
+                audit.report(caller, operation, resource, result);
+            }
+        };
+        return new Caller(
+                user,
+                address,
+                login,
+                namespace,
+                new Access(access.image(), access.storedQueues(), access.queueSources(), refusals));
+    }
+
     /** Returns what a name of this caller refers to. */
     public QualifiedName qualify(String name) {
         return namespace.qualify(name);

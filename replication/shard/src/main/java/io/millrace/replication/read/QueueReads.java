@@ -5,14 +5,17 @@ import io.millrace.replication.apply.LeaseTimes;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.gap.OffsetGap;
+import io.millrace.replication.state.queue.DeletedMessages;
 import io.millrace.replication.state.queue.Due;
 import io.millrace.replication.state.queue.FirstLeases;
 import io.millrace.replication.state.queue.OffsetRuns;
 import io.millrace.replication.state.queue.ParkedKey;
+import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueMark;
 import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.QueueRows;
 import io.millrace.replication.state.queue.UnfinishedMessages;
+import io.millrace.replication.state.row.OffsetGaps;
 import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.storage.Rows;
 import io.millrace.storage.index.AppendTimes;
@@ -25,6 +28,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.LongBinaryOperator;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -206,5 +210,20 @@ public record QueueReads(Source source, LeaseTimes leaseTimes) {
             }
             return settled;
         }));
+    }
+
+    /** Returns how many finished offsets below {@code to} a rewind has yet to return to the queue. */
+    public long countRewound(PartitionId partition, UUID queue, QueueMark mark, long to) {
+        if (mark.orders().again().isEmpty()) {
+            return 0;
+        }
+        Long count = source.read(partition, (rows, handle) -> {
+            LongBinaryOperator rewound = (first, end) ->
+                    DeletedMessages.rewound(rows, handle, queue, mark, new QueueChange.Range(first, end));
+            Partition stored = PartitionRow.get(rows, handle);
+            return rewound.applyAsLong(0, to)
+                    - (stored == null ? 0 : OffsetGaps.of(rows, stored).sum(0, to, rewound));
+        });
+        return count == null ? 0 : Math.max(0, count);
     }
 }

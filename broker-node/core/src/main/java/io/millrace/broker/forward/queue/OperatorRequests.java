@@ -200,7 +200,7 @@ public record OperatorRequests(QueueRouter router, Caller caller, LongSupplier d
                 continue;
             }
             try {
-                tally.add(atLeader(
+                ResolveDeadMessagesResponse resolved = atLeader(
                         topic,
                         ranges.getKey(),
                         QueueServiceGrpc.getResolveDeadMessagesMethod(),
@@ -208,7 +208,11 @@ public record OperatorRequests(QueueRouter router, Caller caller, LongSupplier d
                                 .clearRanges()
                                 .addAllRanges(ranges.getValue())
                                 .build(),
-                        part -> here.resolve(caller, part, ranges.getKey(), deadlines.getAsLong())));
+                        part -> here.resolve(caller, part, ranges.getKey(), deadlines.getAsLong()));
+                tally.add(resolved);
+                if (request.getDryRun() && resolved.getGroupsCount() > 0 && resolved.getSelectedCount() == 0) {
+                    tally.select(ranges.getValue()); // The leader runs an older release.
+                }
                 isStopped = nanos.getAsLong() - endNanos >= 0;
             } catch (FaultException e) {
                 if (isFirst || e.fault().effect() != Effect.NOT_WRITTEN) {

@@ -37,11 +37,13 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -137,6 +139,7 @@ public final class DeadMessageResolver {
         private final DeadMessageTally tally = new DeadMessageTally();
         private final Map<Audit.Result, Long> outcomes;
         private final Throttle throttle;
+        private final LongSummaryStatistics selection = new LongSummaryStatistics();
         private boolean mayHaveWritten;
         private boolean isThrottled;
 
@@ -160,9 +163,7 @@ public final class DeadMessageResolver {
                     partition,
                     isForLetters(request) ? MessageView.VIEW_READY : MessageView.VIEW_DEAD,
                     deadlineNanos);
-            request.getRangesList()
-                    .forEach(range -> open.add(
-                            Range.closedOpen(range.getFrom(), range.hasTo() ? range.getTo() : Long.MAX_VALUE)));
+            open.addAll(requested());
             open.remove(Range.atLeast(scan.place().status().logEnd()));
         }
 
@@ -185,14 +186,33 @@ public final class DeadMessageResolver {
             } finally {
                 throttle.release();
             }
-            tally.leave(open.asRanges().stream()
+            tally.leave(wire(open));
+            if (request.getDryRun() && selection.getCount() > 0) {
+                tally.select(
+                        wire(requested().subRangeSet(Range.closedOpen(selection.getMin(), selection.getMax() + 1))));
+            }
+            return tally.response();
+        }
+
+        private RangeSet<Long> requested() {
+            return TreeRangeSet.create(Lists.transform(
+                    request.getRangesList(),
+                    range -> Range.closedOpen(range.getFrom(), range.hasTo() ? range.getTo() : Long.MAX_VALUE)));
+        }
+
+        private List<PartitionRange> wire(RangeSet<Long> offsets) {
+            return offsets.asRanges().stream()
                     .map(range -> PartitionRange.newBuilder()
                             .setPartition(scan.place().id().number())
                             .setFrom(range.lowerEndpoint())
                             .setTo(range.upperEndpoint())
                             .build())
-                    .toList());
-            return tally.response();
+                    .toList();
+        }
+
+        private void count(long offset, String source, String reason, String problem) {
+            selection.accept(offset);
+            tally.add(source, reason, problem);
         }
 
         private void step() {
@@ -224,7 +244,7 @@ public final class DeadMessageResolver {
             offsets.removeAll(deleted);
             for (QueueRecord one : selected) {
                 String problem = deleted.contains(one.offset()) ? "The record was deleted from the topic." : "";
-                tally.add(request.getQueue(), one.reason(), problem);
+                count(one.offset(), request.getQueue(), one.reason(), problem);
             }
             if (!offsets.isEmpty() && !request.getDryRun()) {
                 QueueChange change = request.getAction() == DeadMessageAction.DEAD_REDRIVE
@@ -262,6 +282,20 @@ public final class DeadMessageResolver {
             return request.getDryRun() ? sources.check(letters) : sources.publish(letters);
         }
 
+        /** Takes out the letters that a rewind would deliver again after their removal. */
+        private void leaveRewound(List<Letter> letters) {
+            QueueChange.Range rewind = scan.rewind();
+            Predicate<Letter> isRewound = one -> one.offset() >= rewind.from() && one.offset() < rewind.to();
+            letters.stream()
+                    .filter(isRewound)
+                    .forEach(one -> count(
+                            one.offset(),
+                            one.death().getQueue(),
+                            one.death().getReason(),
+                            "A rewind of the queue has yet to deliver the message again. Consume or purge it."));
+            letters.removeIf(isRewound);
+        }
+
         /** Returns the offset below which all of the messages were handled. */
         private long resolveLetters(List<QueueRecord> messages) {
             List<Letter> letters = new ArrayList<>();
@@ -269,7 +303,7 @@ public final class DeadMessageResolver {
             // The grant is not held during the publish, which may wait for a full disk.
             try (Loaded<RecordSource.Selected> loaded = scan.records(caller, messages)) {
                 end = loaded.value().end();
-                loaded.value().damaged().forEach(offset -> tally.add("", "", "The record is damaged."));
+                loaded.value().damaged().forEach(offset -> count(offset, "", "", "The record is damaged."));
                 new TreeMap<>(loaded.value().records())
                         .values().stream()
                                 .map(Letter::of)
@@ -277,6 +311,7 @@ public final class DeadMessageResolver {
                                         one.death().getQueue(), one.death().getReason()))
                                 .forEach(letters::add);
             }
+            leaveRewound(letters);
             int admitted = request.getDryRun() || !isReturn(request) ? letters.size() : charge(letters);
             if (admitted < letters.size()) {
                 end = letters.get(admitted).offset();
@@ -288,7 +323,11 @@ public final class DeadMessageResolver {
             for (Letter one : letters) {
                 Fault problem = problems.get(one.offset());
                 outcomes.merge(Audit.Result.of("", problem), 1L, Long::sum);
-                tally.add(one.death().getQueue(), one.death().getReason(), problem == null ? "" : problem.message());
+                count(
+                        one.offset(),
+                        one.death().getQueue(),
+                        one.death().getReason(),
+                        problem == null ? "" : problem.message());
                 if (!request.getDryRun() && !problems.containsKey(one.offset())) {
                     resolved.add(new QueueChange.Retired(one.offset(), RecordFacts.NONE));
                 }

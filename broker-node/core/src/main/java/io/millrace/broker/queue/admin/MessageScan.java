@@ -1,6 +1,7 @@
 package io.millrace.broker.queue.admin;
 
 import com.google.common.collect.Lists;
+import com.google.common.primitives.Longs;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
@@ -16,6 +17,7 @@ import io.millrace.broker.queue.source.RowCounts;
 import io.millrace.broker.queue.worker.UnackedMessage;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.queue.QueueChange;
+import io.millrace.replication.state.queue.QueueMark;
 import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.RecordFacts;
 import io.millrace.storage.index.ExtentRow;
@@ -236,17 +238,52 @@ public final class MessageScan {
                 sinceMicros);
     }
 
-    /** Merges the messages that have a row with those that are only in the log. */
-    private Step waiting(long from, ReadMemory memory) {
-        long first = new RowCounts(place, source.queue()).firstWithoutRow();
-        FoundRecords read = source.next(Math.max(from, first), queue.policy().settings(), memory);
+    /** Returns the messages that need no row. One step lies either before, within or after the range of a rewind. */
+    private Step inLog(long from, ReadMemory memory) {
+        QueueChange.Range rewind = rewind();
+        long start = Math.max(from, new RowCounts(place, source.queue()).firstWithoutRow());
+        boolean isRewindAhead = from < rewind.to();
+        if (isRewindAhead && start >= rewind.from()) {
+            return inRewind(Math.max(from, rewind.from()), rewind.to(), memory);
+        }
+        FoundRecords read = source.next(start, queue.policy().settings(), memory);
+        long end =
+                Math.min(read.isLast() ? Long.MAX_VALUE : read.next(), isRewindAhead ? rewind.from() : Long.MAX_VALUE);
+        return new Step(List.copyOf(messages(read).headMap(end).values()), end);
+    }
+
+    /** Returns the messages of the range that a rewind has yet to deliver again, except for the dead ones. */
+    private Step inRewind(long from, long to, ReadMemory memory) {
+        FoundRecords read = source.read(from, STEP_MESSAGES, queue.policy().settings(), memory);
+        NavigableMap<Long, QueueRecord> found = messages(read);
+        Step dead = deadRows(from);
+        dead.messages().forEach(row -> found.remove(row.offset()));
+        long end = Longs.min(to, dead.next(), read.next() > from ? read.next() : to);
+        return new Step(List.copyOf(found.headMap(end).values()), end);
+    }
+
+    private static NavigableMap<Long, QueueRecord> messages(FoundRecords read) {
         NavigableMap<Long, QueueRecord> found = new TreeMap<>();
         read.forEachUnsettled((offset, terms, record) -> found.put(
                 offset, QueueRecord.delayed(new QueueChange.Delayed(offset, terms.dueMicros(), terms.facts()), 0)));
+        return found;
+    }
+
+    /** Returns the offsets that a rewind has yet to deliver again. */
+    QueueChange.Range rewind() {
+        QueueMark mark = place.shard().queues().mark(place.id(), source.queue());
+        return mark == null ? QueueChange.Range.EMPTY : mark.orders().again();
+    }
+
+    /** Merges the messages that have a row with those that are only in the log. */
+    private Step waiting(long from, ReadMemory memory) {
+        Step inLog = inLog(from, memory);
+        NavigableMap<Long, QueueRecord> found = new TreeMap<>();
+        inLog.messages().forEach(one -> found.put(one.offset(), one));
         // The rows are read last, so a message that gets one meanwhile is not missed.
         Step rows = pendingRows(from);
         rows.messages().forEach(row -> found.put(row.offset(), row));
-        long end = Math.min(rows.next(), read.isLast() ? Long.MAX_VALUE : read.next());
+        long end = Math.min(rows.next(), inLog.next());
         long now = nowMicros();
         Step step = Step.of(found.headMap(end).values().stream()
                 .filter(one -> !unacked.containsKey(one.offset()))

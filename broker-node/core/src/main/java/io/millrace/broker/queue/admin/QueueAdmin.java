@@ -12,6 +12,7 @@ import io.millrace.broker.metadata.image.QueueEntry.Settings;
 import io.millrace.broker.metadata.image.QueuePolicy;
 import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.replica.MetadataCopy;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.replica.MetadataTerm;
 import io.millrace.broker.metadata.routing.CallTarget;
@@ -30,6 +31,7 @@ import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.protocol.Faults;
 import io.millrace.replication.PartitionStatus;
+import io.millrace.replication.read.QueueReads;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand.OnQueue;
@@ -118,13 +120,27 @@ public record QueueAdmin(
 
     /** Creates a queue whose {@link #creation} is allowed. */
     Named add(Caller caller, String name, String topicName, boolean fromStart, Settings settings, long deadlineNanos) {
+        Named wanted = checked(caller, name, topicName, fromStart, settings);
+        add(wanted.topic(), wanted.queue(), deadlineNanos);
+        return get(Caller.BROKER.in(caller.namespace()), name);
+    }
+
+    /** Makes the checks of {@link #create}, and its change of the metadata on a copy. */
+    public void planCreate(
+            Caller caller, String name, String topicName, boolean fromStart, Settings settings, MetadataCopy copy) {
+        var unused = creation(caller, name, topicName, settings);
+        Named wanted = checked(caller, name, topicName, fromStart, settings);
+        copy.shard().topics().putQueue(wanted.topic().id(), wanted.queue());
+    }
+
+    private Named checked(Caller caller, String name, String topicName, boolean fromStart, Settings settings) {
         checkNew(caller, name, topicName, settings);
         Topic topic = partitions.topic(caller, topicName);
         checkShare(topic);
-        QueueEntry queue = new QueueEntry(newId(), name, QueueEntry.State.CREATING, fromStart, settings)
-                .withCreator(creator(caller, topicName));
-        add(topic, queue, deadlineNanos);
-        return get(Caller.BROKER.in(caller.namespace()), name);
+        return new Named(
+                topic,
+                new QueueEntry(newId(), name, QueueEntry.State.CREATING, fromStart, settings)
+                        .withCreator(creator(caller, topicName)));
     }
 
     /** The first queue of a topic is covered by the limits of partitions. */
@@ -375,6 +391,15 @@ public record QueueAdmin(
         });
     }
 
+    /** Makes the checks of a deletion, and removes the queue from a copy of the metadata. */
+    public void planDelete(Caller caller, String name, DeadCount dead, MetadataCopy copy) {
+        caller.check(Operation.DELETE, Resource.queue(name));
+        Named known = get(caller, name);
+        checkDraining(caller, Operation.DELETE, known);
+        requireNoDead(known, dead.get());
+        copy.shard().topics().removeQueue(known.topic().id(), known.queue().id());
+    }
+
     /** Deletes a queue, or continues its deletion. Checks no rights. */
     public void delete(Named known, DeadCount dead, long deadlineNanos) {
         requireNoDead(known, dead.get());
@@ -493,10 +518,13 @@ public record QueueAdmin(
         long from = StrictQueues.areOn(known.topic())
                 ? mark.low()
                 : Math.max(mark.low(), Math.min(mark.orders().purgedTo(), standing.logEnd()));
-        long unsettled = replica(known, standing.partition())
-                .queues()
-                .countUnsettled(id, known.queue().id(), from, standing.logEnd());
-        return Math.max(0, unsettled + mark.counts().returned());
+        QueueReads rows = replica(known, standing.partition()).queues();
+        long unsettled = rows.countUnsettled(id, known.queue().id(), from, standing.logEnd());
+        return Math.max(
+                0,
+                unsettled
+                        + mark.counts().returned()
+                        + rows.countRewound(id, known.queue().id(), mark, Long.MAX_VALUE));
     }
 
     /** Runs an operator's order, which needs ALTER. The audit log gets its result, unless it is a dry run. */

@@ -9,6 +9,7 @@ import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueEntry.Settings;
 import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.replica.MetadataCopy;
 import io.millrace.broker.metadata.replica.SharedChanges;
 import io.millrace.broker.metadata.topic.QueueDrain;
 import io.millrace.broker.metadata.topic.Topics;
@@ -37,17 +38,32 @@ public record QueueDeclares(Topics topics, QueueAdmin admin, SharedChanges chang
      * @param wanted has one partition
      */
     public CompletableFuture<Named> declare(Caller caller, Topics.Request wanted, String name, Settings settings) {
-        Change ofTopic = caller.change(Operation.CREATE, Resource.topic(wanted.name()));
-        Change ofQueue = admin.creation(caller, name, wanted.name(), settings);
-        return ofTopic.and(ofQueue).start(() -> create(caller, wanted, name, settings));
+        return declaration(caller, wanted, name, settings).start(() -> {
+            Declared made = checked(caller, wanted, name, settings);
+            return changes.declare(made.topic(), made.queue()).thenApply(done -> declared(made.topic(), made.queue()));
+        });
     }
 
-    private CompletableFuture<Named> create(Caller caller, Topics.Request wanted, String name, Settings settings) {
+    /** Does the same on a copy of the metadata. */
+    public void planDeclare(Caller caller, Topics.Request wanted, String name, Settings settings, MetadataCopy copy) {
+        var unused = declaration(caller, wanted, name, settings);
+        Declared made = checked(caller, wanted, name, settings);
+        copy.shard().topics().declareQueue(made.topic(), made.queue());
+    }
+
+    private Change declaration(Caller caller, Topics.Request wanted, String name, Settings settings) {
+        return caller.change(Operation.CREATE, Resource.topic(wanted.name()))
+                .and(admin.creation(caller, name, wanted.name(), settings));
+    }
+
+    private record Declared(NewTopic topic, QueueEntry queue) {}
+
+    private Declared checked(Caller caller, Topics.Request wanted, String name, Settings settings) {
         admin.checkNew(caller, name, wanted.name(), settings);
         NewTopic topic = topics.checked(caller, wanted).forQueue();
         QueueEntry queue = new QueueEntry(admin.newId(), name, QueueEntry.State.LIVE, true, settings)
                 .withCreator(admin.creator(caller, wanted.name()));
-        return changes.declare(topic, queue).thenApply(done -> declared(topic, queue));
+        return new Declared(topic, queue);
     }
 
     private Named declared(NewTopic wanted, QueueEntry queue) {
@@ -72,7 +88,16 @@ public record QueueDeclares(Topics topics, QueueAdmin admin, SharedChanges chang
                 .start(() -> delete(caller, known, dead, deadlineNanos).thenApply(done -> true));
     }
 
-    private CompletableFuture<?> delete(Caller caller, Named known, QueueAdmin.DeadCount dead, long deadlineNanos) {
+    /** Makes the checks of {@link #drop}, and removes the queue and its topic from a copy of the metadata. */
+    public void planDrop(Caller caller, Named known, QueueAdmin.DeadCount dead, MetadataCopy copy) {
+        caller.check(Operation.DELETE, Resource.queue(known.queue().name()));
+        caller.check(Operation.DELETE, Resource.topic(known.topic().name()));
+        checkDrop(caller, known, dead);
+        copy.shard().topics().removeQueue(known.topic().id(), known.queue().id());
+        var unused = copy.shard().topics().delete(List.of(known.topic())).get(0).get();
+    }
+
+    private static void checkDrop(Caller caller, Named known, QueueAdmin.DeadCount dead) {
         Topic topic = known.topic();
         QueueAdmin.checkDraining(caller, Operation.DELETE, known);
         SchemasTopic.requireUnowned(topic, "delete the topic");
@@ -84,6 +109,11 @@ public record QueueDeclares(Topics topics, QueueAdmin admin, SharedChanges chang
                     "Cannot delete the queue with its topic: topic " + topic.name()
                             + " has other queues. Delete the queue without its topic.");
         }
+    }
+
+    private CompletableFuture<?> delete(Caller caller, Named known, QueueAdmin.DeadCount dead, long deadlineNanos) {
+        Topic topic = known.topic();
+        checkDrop(caller, known, dead);
         if (!admin.needsDrain(known, dead)) {
             return discard(caller, known, deadlineNanos);
         }

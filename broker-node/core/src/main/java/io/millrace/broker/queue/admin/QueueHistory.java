@@ -90,6 +90,11 @@ public record QueueHistory(QueueAdmin admin) {
             Shard shard = admin.replica(known, number);
             PartitionId id = new PartitionId(known.topic().id(), number);
             QueueChange.Purge purge = new QueueChange.Purge(offset(shard, id, before), keepsDelayed, true);
+            QueueMark mark = shard.queues().mark(id, known.queue().id());
+            // The command cancels a rewind, but does not count its messages.
+            purged += mark == null
+                    ? 0
+                    : shard.queues().countRewound(id, known.queue().id(), mark, purge.to());
             if (dryRun) {
                 purged += waiting(shard, id, known.queue().id(), purge);
                 continue;

@@ -41,7 +41,7 @@ public record RowCounts(Place place, UUID queue) {
                         + mark.counts().returned());
     }
 
-    /** Counts the messages in [from, to) that were never delivered and have no row. */
+    /** Counts the messages in [from, to) that were never delivered and have no row, and all that are {@link #rewound}. */
     public QueueStats unread(long from, long to) {
         QueueMark mark = mark();
         return stats(mark, unsettled(mark, from, to));
@@ -86,8 +86,17 @@ public record RowCounts(Place place, UUID queue) {
         return place.shard().starts().heldMillis(place.id(), queue, compactionMillis);
     }
 
-    private static QueueStats stats(QueueMark mark, long ready) {
-        return new QueueStats(ready, 0, 0, 0, 0, mark.counts().acked());
+    /** Returns how many finished messages a rewind has yet to return to the queue. They count as ready. */
+    public long rewound() {
+        return rewound(mark());
+    }
+
+    private long rewound(QueueMark mark) {
+        return place.shard().queues().countRewound(place.id(), queue, mark, Long.MAX_VALUE);
+    }
+
+    private QueueStats stats(QueueMark mark, long ready) {
+        return new QueueStats(ready + rewound(mark), 0, 0, 0, 0, mark.counts().acked());
     }
 
     private long unsettled(QueueMark mark, long after, long to) {

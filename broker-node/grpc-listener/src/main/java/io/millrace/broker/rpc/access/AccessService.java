@@ -1,5 +1,6 @@
 package io.millrace.broker.rpc.access;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.grpc.stub.StreamObserver;
 import io.millrace.broker.access.AccessImage;
 import io.millrace.broker.access.Caller;
@@ -104,6 +105,7 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
                                     : user.roles().stream().sorted().toList())
                     .setAdministrator(caller.access() != null && caller.isAdministrator())
                     .setSecured(logins.isRequired())
+                    .setRulesHash(user == null ? 0 : image.get().rulesHash(user))
                     .setNamespace(caller.namespace().name())
                     .build();
         });
@@ -121,17 +123,22 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
     @Override
     public void createUser(CreateUserRequest request, StreamObserver<CreateUserResponse> observer) {
         Unary.answer(observer, errors, () -> {
-            User user = admin.createUser(
-                    Callers.current(),
-                    request.getName(),
-                    AccessWire.method(request.getMethod()),
-                    request.getRolesList(),
-                    request.getAdministrator(),
-                    request.getPassword());
+            User user = createUser(admin, Callers.current(), request);
             return CreateUserResponse.newBuilder()
                     .setUser(AccessWire.user(user, tokens(user)))
                     .build();
         });
+    }
+
+    @CanIgnoreReturnValue
+    public static User createUser(AccessAdmin admin, Caller caller, CreateUserRequest request) {
+        return admin.createUser(
+                caller,
+                request.getName(),
+                AccessWire.method(request.getMethod()),
+                request.getRolesList(),
+                request.getAdministrator(),
+                request.getPassword());
     }
 
     @Override
@@ -192,16 +199,21 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
     @Override
     public void createToken(CreateTokenRequest request, StreamObserver<CreateTokenResponse> observer) {
         answerConfirmed(observer, request.getCurrentPassword(), caller -> {
-            AccessAdmin.NewToken created = admin.createToken(
-                    caller,
-                    request.getUser().isEmpty() ? caller.user() : request.getUser(),
-                    request.getName(),
-                    Duration.ofMillis(request.getLifetimeMillis()));
+            AccessAdmin.NewToken created = createToken(admin, caller, request);
             return CreateTokenResponse.newBuilder()
                     .setToken(AccessWire.token(created.token()))
                     .setText(created.text().reveal())
                     .build();
         });
+    }
+
+    @CanIgnoreReturnValue
+    public static AccessAdmin.NewToken createToken(AccessAdmin admin, Caller caller, CreateTokenRequest request) {
+        return admin.createToken(
+                caller,
+                request.getUser().isEmpty() ? caller.user() : request.getUser(),
+                request.getName(),
+                Duration.ofMillis(request.getLifetimeMillis()));
     }
 
     @Override
@@ -227,13 +239,16 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
     @Override
     public void changeRules(ChangeRulesRequest request, StreamObserver<ChangeRulesResponse> observer) {
         Unary.answer(observer, errors, () -> {
-            Caller caller = Callers.current();
-            admin.changeRules(
-                    caller,
-                    AccessWire.rules(request.getAddList(), caller.namespace()),
-                    AccessWire.rules(request.getRemoveList(), caller.namespace()));
+            changeRules(admin, Callers.current(), request);
             return ChangeRulesResponse.getDefaultInstance();
         });
+    }
+
+    public static void changeRules(AccessAdmin admin, Caller caller, ChangeRulesRequest request) {
+        admin.changeRules(
+                caller,
+                AccessWire.rules(request.getAddList(), caller.namespace()),
+                AccessWire.rules(request.getRemoveList(), caller.namespace()));
     }
 
     @Override

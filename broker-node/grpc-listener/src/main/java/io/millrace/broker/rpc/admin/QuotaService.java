@@ -2,6 +2,7 @@ package io.millrace.broker.rpc.admin;
 
 import com.google.common.base.Enums;
 import io.grpc.stub.StreamObserver;
+import io.millrace.broker.access.Caller;
 import io.millrace.broker.metadata.quota.QuotaEntity;
 import io.millrace.broker.metadata.quota.QuotaKind;
 import io.millrace.broker.quota.QuotaAdmin;
@@ -34,15 +35,19 @@ public final class QuotaService extends QuotaServiceGrpc.QuotaServiceImplBase {
     @Override
     public void alterQuotas(AlterQuotasRequest request, StreamObserver<AlterQuotasResponse> responses) {
         Unary.answer(responses, errors, () -> {
-            QuotaEntity entity = new QuotaEntity(
-                    known(QuotaEntity.Type.class, request.getEntity().getType(), "entity type"),
-                    request.getEntity().getName());
-            Map<QuotaKind, OptionalLong> limits = new EnumMap<>(QuotaKind.class);
-            request.getSetList().forEach(limit -> add(limits, limit.getKind(), OptionalLong.of(limit.getValue())));
-            request.getUnsetList().forEach(kind -> add(limits, kind, OptionalLong.empty()));
-            quotas.alter(Callers.current(), entity, limits, false);
+            alter(quotas, Callers.current(), request);
             return AlterQuotasResponse.getDefaultInstance();
         });
+    }
+
+    public static void alter(QuotaAdmin quotas, Caller caller, AlterQuotasRequest request) {
+        QuotaEntity entity = new QuotaEntity(
+                known(QuotaEntity.Type.class, request.getEntity().getType(), "entity type"),
+                request.getEntity().getName());
+        Map<QuotaKind, OptionalLong> limits = new EnumMap<>(QuotaKind.class);
+        request.getSetList().forEach(limit -> add(limits, limit.getKind(), OptionalLong.of(limit.getValue())));
+        request.getUnsetList().forEach(kind -> add(limits, kind, OptionalLong.empty()));
+        quotas.alter(caller, entity, limits, false);
     }
 
     private static void add(Map<QuotaKind, OptionalLong> limits, QuotaLimit.Kind sent, OptionalLong limit) {

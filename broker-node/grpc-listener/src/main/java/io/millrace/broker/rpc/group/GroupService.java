@@ -164,6 +164,13 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
         return list(ListGroupsRequest.getDefaultInstance()).getGroupsList();
     }
 
+    /** Returns the groups that a caller sees, with the topics that they read. */
+    public ListGroupsResponse withLag(Caller caller) {
+        return Callers.as(
+                caller,
+                () -> list(ListGroupsRequest.newBuilder().setWithLag(true).build()));
+    }
+
     private ListGroupsResponse list(ListGroupsRequest request) {
         if (forwarding == null || request.getCoordinatedHere()) {
             return listHere(request);

@@ -14,6 +14,7 @@ import io.millrace.broker.forward.queue.QueueRouter;
 import io.millrace.broker.manage.Messaging;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.replica.MetadataCopy;
 import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Waiting;
@@ -158,9 +159,22 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
             return CompletableFuture.completedFuture(admin().create(
                             caller, name, request.getTopic(), request.getFromStart(), settings, deadlines.ofCall()));
         }
-        Topics.Request topic =
-                new Topics.Request(request.getTopic().isEmpty() ? name : request.getTopic(), 1, 0, null, Map.of(), "");
-        return queues.declares().declare(caller, topic, name, settings);
+        return queues.declares().declare(caller, newTopic(request), name, settings);
+    }
+
+    /** Creates a queue on a copy of the metadata. */
+    public void plan(Caller caller, CreateQueueRequest request, MetadataCopy copy) {
+        QueueEntry.Settings settings = QueueWire.settings(request.getSettings(), QueueEntry.Settings.DEFAULT);
+        if (request.getCreateTopic()) {
+            queues.declares().planDeclare(caller, newTopic(request), request.getQueue(), settings, copy);
+        } else {
+            admin().planCreate(caller, request.getQueue(), request.getTopic(), request.getFromStart(), settings, copy);
+        }
+    }
+
+    private static Topics.Request newTopic(CreateQueueRequest request) {
+        return new Topics.Request(
+                request.getTopic().isEmpty() ? request.getQueue() : request.getTopic(), 1, 0, null, Map.of(), "");
     }
 
     @Override
@@ -241,9 +255,21 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
                 responses, errors, () -> delete(request).thenApply(done -> DeleteQueueResponse.getDefaultInstance()));
     }
 
+    /** Deletes a queue from a copy of the metadata. */
+    public void plan(Caller caller, DeleteQueueRequest request, MetadataCopy copy) {
+        if (request.getDeleteTopic()) {
+            queues.declares().planDrop(caller, admin().get(caller, request.getQueue()), deadCount(request), copy);
+        } else {
+            admin().planDelete(caller, request.getQueue(), deadCount(request), copy);
+        }
+    }
+
+    private QueueAdmin.DeadCount deadCount(DeleteQueueRequest request) {
+        return request.getForce() ? QueueAdmin.DeadCount.IGNORED : () -> countDead(request.getQueue());
+    }
+
     private CompletableFuture<?> delete(DeleteQueueRequest request) {
-        QueueAdmin.DeadCount dead =
-                request.getForce() ? QueueAdmin.DeadCount.IGNORED : () -> countDead(request.getQueue());
+        QueueAdmin.DeadCount dead = deadCount(request);
         if (request.getDeleteTopic()) {
             Named known = admin().get(Callers.current(), request.getQueue());
             return queues.declares().drop(Callers.current(), known, dead, deadlines.ofCall());

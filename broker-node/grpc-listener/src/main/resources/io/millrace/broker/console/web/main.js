@@ -87,7 +87,7 @@ function onKey(event) {
 
 /** @type {(signal: AbortSignal) => View} */
 function application(signal) {
-  const user = poll(signal, 60, loadSession);
+  const user = poll(signal, 5, loadSession);
   const navigation = sidebar(signal);
   const showPage = outlet(signal);
   let shown = route().key;

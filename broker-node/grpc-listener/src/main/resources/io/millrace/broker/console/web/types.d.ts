@@ -64,6 +64,10 @@ interface Plan {
   command: string;
   /** Returns the result for the user. Closing the dialog ends the signal. */
   run: (progress: (content: Content) => void, signal: AbortSignal) => Promise<Content>;
+  /** The user must type this name, although the action does not always ask for one. */
+  confirm?: string;
+  /** The user must see the effect, even if the form was submitted before it was shown. */
+  hasWarnings?: boolean;
   /** The result stays in the dialog until the user closes it. */
   keepOpen?: boolean;
   /** The page to open afterwards. */

@@ -25,6 +25,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.helpers.NOPLogger;
 
 /**
  * Reads and changes the cluster's metadata, from any broker. Changes go to the leader of the metadata shard, on
@@ -43,6 +45,7 @@ public final class MetadataShard {
     private final PlacementChanges placementChanges;
     private final Duration timeout;
     private final CallClock clock;
+    private final boolean isCopy;
 
     /** Sends a change to the leader. */
     private interface Changes {
@@ -56,6 +59,17 @@ public final class MetadataShard {
 
     private MetadataShard(
             MetadataView view, Changes changes, PlacementChanges placementChanges, Duration timeout, CallClock clock) {
+        this(view, changes, placementChanges, timeout, clock, false);
+    }
+
+    private MetadataShard(
+            MetadataView view,
+            Changes changes,
+            PlacementChanges placementChanges,
+            Duration timeout,
+            CallClock clock,
+            boolean isCopy) {
+        this.isCopy = isCopy;
         this.view = view;
         this.changes = changes;
         this.placementChanges = placementChanges;
@@ -143,6 +157,22 @@ public final class MetadataShard {
     /** Returns the same metadata with changes that are made in one attempt, and never at another broker. */
     MetadataShard changedBy(LocalChanges local, PlacementChanges localPlacement) {
         return new MetadataShard(view, (entry, deadline) -> local.change(entry), localPlacement, timeout, clock);
+    }
+
+    /** Returns the shard of a {@link MetadataCopy}. */
+    MetadataShard copy(MetadataView own, LocalChanges local) {
+        return new MetadataShard(
+                own,
+                (entry, deadline) -> local.change(entry),
+                (entry, fingerprint, deadline) -> local.change(entry),
+                timeout,
+                clock,
+                true);
+    }
+
+    /** Returns the logger for reports of changes. Those of a {@link MetadataCopy} are discarded. */
+    public Logger changeLog(Logger log) {
+        return isCopy ? NOPLogger.NOP_LOGGER : log;
     }
 
     public ClusterImage image() {

@@ -114,6 +114,11 @@ public record TopicEntries(MetadataShard metadata) {
                 .setPutQueue(PutQueue.newBuilder().setTopicId(IdBytes.of(topic)).setQueue(QueueCodec.row(queue))));
     }
 
+    /** Creates a topic with its only queue, as {@link SharedChanges#declare} does, but in an entry of its own. */
+    public void declareQueue(NewTopic topic, QueueEntry queue) {
+        var unused = metadata.change(MetadataEntry.newBuilder().setDeclareQueue(MetadataCodec.declare(topic, queue)));
+    }
+
     /** Begins the deletion of a queue that may have dead letters. */
     public ClusterImage drainQueue(UUID topic, UUID queue, boolean keepsTopic) {
         return metadata.change(MetadataEntry.newBuilder()

@@ -94,7 +94,7 @@ public record NamespaceAdmin(MetadataShard metadata, Partitions partitions) {
                     "A namespace with this name already exists.");
         }
         metadata.namespaces().put(namespace);
-        LOG.info("Created namespace {}", namespace);
+        metadata.changeLog(LOG).info("Created namespace {}", namespace);
     }
 
     /** Returns the namespaces that the caller may use, sorted by name. */
@@ -150,7 +150,7 @@ public record NamespaceAdmin(MetadataShard metadata, Partitions partitions) {
                         deleteTopics.accept(included);
                     }
                     metadata.namespaces().remove(namespace);
-                    LOG.info("Deleted namespace {}", namespace);
+                    metadata.changeLog(LOG).info("Deleted namespace {}", namespace);
                 });
     }
 

@@ -74,8 +74,8 @@ public record PolicyAdmin(MetadataShard metadata) {
                                     caller.namespace(),
                                     PolicyCommand.newBuilder().setPut(policies.row(caller.namespace())));
                     policies.all()
-                            .forEach(policy ->
-                                    LOG.info("Set {} {}", policy.kind().text(), caller.qualify(policy.name())));
+                            .forEach(policy -> metadata.changeLog(LOG)
+                                    .info("Set {} {}", policy.kind().text(), caller.qualify(policy.name())));
                 }));
     }
 
@@ -105,7 +105,7 @@ public record PolicyAdmin(MetadataShard metadata) {
             metadata.namespaces()
                     .changePolicies(
                             caller.namespace(), PolicyCommand.newBuilder().setRemove(policy.row()));
-            LOG.info("Deleted {} {}", kind.text(), caller.qualify(name));
+            metadata.changeLog(LOG).info("Deleted {} {}", kind.text(), caller.qualify(name));
         }));
         return known.isPresent();
     }

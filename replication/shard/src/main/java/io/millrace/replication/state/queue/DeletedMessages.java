@@ -95,13 +95,17 @@ public final class DeletedMessages {
 
     /** Returns how many offsets of a range have no row, and are unfinished or await a rewind. */
     private static long wanted(Rows rows, int partition, UUID queue, QueueMark mark, Range offsets) {
+        return unsettled(rows, partition, queue, mark, offsets) + rewound(rows, partition, queue, mark, offsets);
+    }
+
+    /** Returns how many offsets of a range are finished, and await a rewind. It may be too many if the range has very many rows. */
+    public static long rewound(Rows rows, int partition, UUID queue, QueueMark mark, Range offsets) {
         Range again = mark.orders().again();
         Range rewound = Range.of(Math.max(offsets.from(), again.from()), Math.min(offsets.to(), again.to()));
-        long finishedAndRewound = rewound.to()
+        return rewound.to()
                 - rewound.from()
                 - unsettled(rows, partition, queue, mark, rewound)
                 - rowsIn(rows, partition, queue, rewound, MAX_ROWS).size();
-        return unsettled(rows, partition, queue, mark, offsets) + finishedAndRewound;
     }
 
     private static long unsettled(Rows rows, int partition, UUID queue, QueueMark mark, Range offsets) {

@@ -1,5 +1,5 @@
 // Takes restore points, and restores topics.
-import { call, required, stream } from '../api/client.js';
+import { ApiError, call, required, stream } from '../api/client.js';
 import { command } from '../api/command.js';
 import { TIME_ZONE, bytes, plural, time } from '../format.js';
 
@@ -14,12 +14,31 @@ export const createBackup = {
   }),
 };
 
+/** The fields of the form, by the options that the broker's errors name. */
+const LABELS = new Map([
+  ['--as', 'New name'],
+  ['--at', 'Time'],
+  ['--from', 'Repository'],
+  ['--skip-damaged', 'Skip damaged records'],
+  ['--with-erased-records', 'Include erased records'],
+]);
+
+/** @param {unknown} error */
+const withLabels = (error) =>
+  error instanceof ApiError
+    ? new ApiError({ ...error.detail, message: error.message.replace(/(?<=with |use )--[a-z-]+/g, (option) => (LABELS.has(option) ? `“${LABELS.get(option)}”` : option)) })
+    : error;
+
 /**
  * Returns the first response. A restore continues without the call.
  * @param {Api.Request<'Backup.RestoreBackup'>} request
  */
 async function planOf(request) {
-  for await (const { plan } of stream('Backup.RestoreBackup', request)) return required(plan);
+  try {
+    for await (const { plan } of stream('Backup.RestoreBackup', request)) return required(plan);
+  } catch (error) {
+    throw withLabels(error);
+  }
   throw new Error('The broker sent no plan. Reload the page.');
 }
 
@@ -32,23 +51,33 @@ export const restoreTopic = (repositories) => ({
     { name: 'topic', label: 'Topic', half: true, required: true, hint: 'Its name at that time.' },
     { name: 'newName', label: 'New name', half: true, hint: 'Needed if the topic still exists.' },
     { name: 'at', label: `Time (${TIME_ZONE})`, type: 'datetime-local', hint: 'Empty: the newest restore point.' },
-    { name: 'repository', label: 'Repository', options: repositories, when: () => repositories.length > 1 },
+    { name: 'repository', label: 'Repository', options: repositories, when: () => repositories.length > 0 },
+    { name: 'skipDamaged', label: 'Skip damaged records', type: 'checkbox', half: true },
+    { name: 'withErased', label: 'Include erased records', type: 'checkbox', half: true },
   ],
-  async plan({ topic, newName, at, repository }) {
-    const plan = await planOf({ topic, newName, repository, atMillis: at ? String(new Date(at).getTime()) : undefined, dryRun: true });
+  async plan({ topic, newName, at, repository, skipDamaged, withErased }) {
+    const request = { topic, newName, skipDamaged: !!skipDamaged, withErasedRecords: !!withErased };
+    const plan = await planOf({ ...request, repository, atMillis: at ? String(new Date(at).getTime()) : undefined, dryRun: true });
     const [damage] = plan.damage;
-    if (damage) {
-      throw new Error(`The restore point has ${plural(plan.damagedRanges, 'damaged range')}: ${damage.cause}. Choose another time.`);
-    }
+    const damaged = damage ? [`The restore point has ${plural(plan.damagedRanges, 'damaged range')}: ${damage.cause}.`] : [];
+    if (damage && !skipDamaged) throw new Error(`${damaged[0]} Choose another time, or select “Skip damaged records”.`);
     // Newer restore points may appear while the dialog is open.
     const atMillis = required(plan.restorePoint).timeMillis;
     return {
       effect: [
         `Creates topic ${newName || topic} as ${topic} was at ${time(atMillis)}, with ${plural(plan.records, 'record')} (${bytes(plan.bytes)}).`,
+        ...damaged,
         ...plan.warnings,
       ].join(' '),
-      command: command('backup restore', [], { topic, as: newName, from: repository, at: new Date(Number(atMillis)).toISOString() }),
-      run: () => planOf({ topic, newName, repository: plan.repository, atMillis }).then(() => 'The restore has begun.'),
+      command: command('backup restore', [], {
+        topic,
+        as: newName,
+        from: repositories.length > 1 && repository,
+        at: new Date(Number(atMillis)).toISOString(),
+        'skip-damaged': request.skipDamaged,
+        'with-erased-records': request.withErasedRecords,
+      }),
+      run: () => planOf({ ...request, repository: plan.repository, atMillis }).then(() => 'The restore has begun.'),
     };
   },
 });

@@ -8,6 +8,7 @@ import { badge } from '../components/parts.js';
 import { table } from '../components/table.js';
 import { count, plural } from '../format.js';
 import { html, when } from '../view.js';
+import { dryRun } from './plan.js';
 
 /** @type {Action} */
 export const createExchange = {
@@ -35,25 +36,24 @@ export const createExchange = {
       autoDelete: !!autoDelete,
       arguments: parseFields(json, 'Arguments'),
     };
-    return {
-      effect: `Creates the durable ${type} exchange ${name}, without bindings.`,
+    return dryRun({ declareExchange: { exchange } }, {
       command: command('exchange declare', [name], { type, internal: !!internal, 'auto-delete': !!autoDelete, arguments: json.trim() }),
       run: async () =>
         (await call('Exchange.DeclareExchange', { exchange })).created ? `Created exchange ${name}.` : `Exchange ${name} already exists.`,
       next: ['exchange', name],
-    };
+    });
   },
 };
 
-/** @type {(name: string, bindings: number) => Action} */
-export const deleteExchange = (name, bindings) => ({
+/** @type {(name: string) => Action} */
+export const deleteExchange = (name) => ({
   label: 'Delete',
   title: `Delete exchange ${name}`,
   rights: [['delete', 'topic', name]],
   danger: true,
   confirm: name,
-  plan: () => ({
-    effect: `Deletes the exchange and its ${plural(bindings, 'binding')}. Publishing to it fails afterwards. Queues keep their messages.`,
+  plan: () => dryRun({ deleteExchange: { name } }, {
+    note: () => 'Publishing to it fails afterwards. Queues keep their messages.',
     command: command('exchange delete', [name]),
     run: () => call('Exchange.DeleteExchange', { name }).then(() => `Deleted exchange ${name}.`),
     next: ['exchanges'],
@@ -73,9 +73,6 @@ const bindingRights = ({ source, destination, toExchange }) => [
   ['read', 'topic', source],
   ['write', toExchange ? 'topic' : 'queue', destination],
 ];
-
-/** @param {Api.BindingInfo} binding */
-const route = ({ source, destination, routingKey }) => `from ${source} to ${destination}${routingKey && ` for the key ${routingKey}`}`;
 
 /** @type {(given: {source?: string, queue?: string}) => Action} */
 export const addBinding = ({ source, queue }) => ({
@@ -106,11 +103,10 @@ export const addBinding = ({ source, queue }) => ({
       arguments: parseFields(values.json, 'Arguments'),
     };
     await Promise.all(bindingRights(binding).map(requireRight));
-    return {
-      effect: `Routes new messages ${route(binding)}.`,
+    return dryRun({ bind: { binding } }, {
       command: bindingCommand('bind', binding),
       run: async () => ((await call('Exchange.Bind', { binding })).created ? 'Added the binding.' : 'The binding already exists.'),
-    };
+    });
   },
 });
 
@@ -120,8 +116,8 @@ export const removeBinding = (binding) => ({
   rights: bindingRights(binding),
   danger: true,
   confirm: binding.destination,
-  plan: () => ({
-    effect: `Stops routing messages ${route(binding)}. Messages that match no other binding become unroutable.`,
+  plan: () => dryRun({ unbind: { binding } }, {
+    note: () => 'Messages that match no other binding become unroutable.',
     command: bindingCommand('unbind', binding),
     run: async () => ((await call('Exchange.Unbind', { binding })).removed ? 'Removed the binding.' : 'The binding does not exist.'),
   }),

@@ -2,20 +2,15 @@
 import { call } from '../api/client.js';
 import { command } from '../api/command.js';
 import { fieldsJson, parseFields } from '../api/fields.js';
-import { notice } from '../components/parts.js';
 import { capitalized, plural, words } from '../format.js';
-import { html, when } from '../view.js';
+import { dryRun } from './plan.js';
 
 /** @param {boolean} operator */
 const kindOf = (operator) => (operator ? 'operator policy' : 'policy');
 
 /** @param {Api.PlanChangeResponse} impact */
-export const impactView = ({ queues, dropped, deadLettered, exact, warnings }) => html`
-  <div class="stack">
-    <div>Changes ${plural(queues, 'existing queue')}.
-      ${when(exact && !Number(dropped) && !Number(deadLettered), () => 'No waiting message is removed.')}</div>
-    ${warnings.map((warning) => notice(warning, 'warn'))}
-  </div>`;
+export const changedQueues = ({ queues, dropped, deadLettered, exact }) =>
+  `Changes ${plural(queues, 'existing queue')}.${exact && !Number(dropped) && !Number(deadLettered) ? ' No waiting message is removed.' : ''}`;
 
 /** @type {(operator: boolean, current?: Api.PolicyInfo) => Action} */
 export const setPolicy = (operator, current) => ({
@@ -51,15 +46,15 @@ export const setPolicy = (operator, current) => ({
     if (!/^-?\d{1,10}$/.test(priority)) throw new Error('The priority must be an integer.');
     const name = current?.name ?? typed;
     const policy = { name, operator, pattern, applyTo, priority: Number(priority), definition: parseFields(json, 'The definition') };
-    return {
-      effect: impactView(await call('Policy.PlanChange', { setPolicy: { policy } })),
+    return dryRun({ setPolicy: { policy } }, {
+      note: changedQueues,
       command: command('policy set', [name, pattern, fieldsJson(policy.definition)], {
         'apply-to': applyTo,
         priority: policy.priority || '',
         operator,
       }),
       run: () => call('Policy.SetPolicy', { policy }).then(() => `Saved ${kindOf(operator)} ${name}.`),
-    };
+    });
   },
 });
 
@@ -70,8 +65,8 @@ export const deletePolicy = ({ name, operator }) => ({
   rights: operator ? ['administrator'] : [],
   danger: true,
   confirm: name,
-  plan: async () => ({
-    effect: impactView(await call('Policy.PlanChange', { deletePolicy: { name, operator } })),
+  plan: () => dryRun({ deletePolicy: { name, operator } }, {
+    note: changedQueues,
     command: command('policy delete', [name], { operator }),
     run: async () =>
       (await call('Policy.DeletePolicy', { name, operator })).deleted ? `Deleted ${kindOf(operator)} ${name}.` : `${name} no longer exists.`,

@@ -5,34 +5,32 @@ import { command, curl } from '../api/command.js';
 import { parseFields } from '../api/fields.js';
 import { describeQueue } from '../api/queues.js';
 import { requireRight } from '../api/session.js';
-import { describeTopic } from '../api/topics.js';
 import { properties } from '../components/parts.js';
-import { count, parsePeriod, parseSize, periodInput, plural, sizeInput, sum } from '../format.js';
-import { impactView } from './policies.js';
+import { parsePeriod, parseSize, periodInput, plural, sizeInput, sum } from '../format.js';
+import { dryRun } from './plan.js';
+import { changedQueues } from './policies.js';
 import { positionFields, positionOf } from './position.js';
 
 /** @import { Queue } from '../api/queues.js' */
 
-/** @type {(values: Values) => Plan} */
+/** @type {(values: Values) => Promise<Plan>} */
 function amqpQueuePlan({ name, json }) {
   const queue = { name, durable: true, arguments: parseFields(json, 'Arguments') };
-  return {
-    effect: `Creates the empty durable queue ${name} with ${plural(queue.arguments.length, 'argument')}.`,
+  return dryRun({ declareAmqpQueue: { queue } }, {
     command: command('queue declare', [name], { arguments: json.trim() }),
     run: async () =>
       (await call('Exchange.DeclareAmqpQueue', { queue })).created ? `Created queue ${name}.` : `Queue ${name} already exists.`,
-  };
+  });
 }
 
 /** @type {(values: Values) => Promise<Plan>} */
-async function workQueuePlan({ name, topic, fromStart, keyed }) {
-  const records = fromStart ? sum((await describeTopic({ name: topic })).partitions, (partition) => partition.records) : 0;
+function workQueuePlan({ name, topic, fromStart, keyed }) {
   const request = { queue: name, topic, createTopic: !topic, fromStart: !!fromStart, settings: { keyed: !!keyed } };
-  return {
-    effect: `Creates ${name} on ${topic ? `topic ${topic}` : 'a new topic of the same name'}. It starts with ${plural(records, 'message')}.`,
+  return dryRun({ createQueue: request }, {
+    note: () => `It delivers ${fromStart ? 'the existing and the new' : 'the new'} records of topic ${topic || name}.`,
     command: command('queue create', [name], { topic, 'create-topic': !topic, 'from-start': !!fromStart, unordered: !keyed }),
     run: () => call('Queue.CreateQueue', request).then(() => `Created queue ${name}.`),
-  };
+  });
 }
 
 /** @type {Action} */
@@ -119,15 +117,15 @@ export function editQueue({ name: queue, settings }) {
       const changed = fields.filter(({ name, value }) => values[name] !== value);
       if (!changed.length) return undefined;
       const request = { queue, settings: Object.fromEntries(changed.map(({ name, parse }) => [name, parse(values[name])])) };
-      return call('Policy.PlanChange', { alterQueue: request }).then((impact) => ({
-        effect: [
+      return dryRun({ alterQueue: request }, {
+        note: (impact) => [
           `Messages that exceed a limit are ${settings.discard ? 'discarded' : 'dead-lettered'}.`,
           properties(changed.map(({ name, label, value }) => [label, `${value || 'none'} → ${values[name] || 'none'}`])),
-          impactView(impact),
+          changedQueues(impact),
         ],
         command: command('queue alter', [queue], Object.fromEntries(changed.map(({ name, option }) => [option, [values[name]]]))),
         run: () => call('Queue.AlterQueue', request).then(() => `Changed ${queue}.`),
-      }));
+      });
     },
   };
 }
@@ -135,14 +133,15 @@ export function editQueue({ name: queue, settings }) {
 /** @type {(queue: Queue) => Action} */
 export function pauseOrResumeQueue({ name: queue, settings: { paused }, statistics }) {
   const verb = paused ? 'Resume' : 'Pause';
+  const request = { queue, settings: { paused: !paused } };
   return {
     label: verb,
     title: `${verb} ${queue}`,
     rights: [['alter', 'queue', queue]],
-    plan: () => ({
-      effect: `${verb}s the delivery of ${plural(statistics?.ready, 'ready message')} to ${plural(statistics?.consumers, 'consumer')}. Publishers are not affected.`,
+    plan: () => dryRun({ alterQueue: request }, {
+      note: () => `${verb}s the delivery of ${plural(statistics?.ready, 'ready message')} to ${plural(statistics?.consumers, 'consumer')}. Publishers are not affected.`,
       command: command(`queue ${verb.toLowerCase()}`, [queue]),
-      run: () => call('Queue.AlterQueue', { queue, settings: { paused: !paused } }).then(() => `${verb}d ${queue}.`),
+      run: () => call('Queue.AlterQueue', request).then(() => `${verb}d ${queue}.`),
     }),
   };
 }
@@ -181,29 +180,27 @@ export const rewindQueue = (queue) => ({
         'completed message',
       )} again.`,
       command: command('queue rewind', [queue], { to: argument, partition: values.partition }),
-      run: () => call('Queue.RewindQueue', request).then(() => `Rewound ${queue}. The messages appear as consumers ask for them.`),
+      run: () => call('Queue.RewindQueue', request).then(() => `Rewound ${queue}.`),
     };
   },
 });
 
-/** @type {(queue: string) => Action} */
-export const deleteQueue = (queue) => ({
+/** @type {(queue: Queue) => Action} */
+export const deleteQueue = ({ name: queue, nativeQueue, topic }) => ({
   label: 'Delete',
   title: `Delete queue ${queue}`,
   rights: [['delete', 'queue', queue]],
   danger: true,
   confirm: queue,
-  async plan() {
-    const { statistics, nativeQueue, topic } = await describeQueue(queue);
-    const force = Number(statistics?.dead) > 0;
-    return {
-      effect:
-        `Deletes the queue with ${count(statistics?.ready)} ready, ${count(statistics?.unacked)} unacked and ${count(statistics?.dead)} dead messages,` +
-        ` and stops ${plural(statistics?.consumers, 'consumer')}. ${nativeQueue ? `The records stay in topic ${topic}.` : 'This cannot be undone.'}`,
-      command: command('queue delete', [queue], { force, 'delete-topic': !nativeQueue }),
-      run: () => call('Queue.DeleteQueue', { queue, force, deleteTopic: !nativeQueue }).then(() => `Deleted queue ${queue}.`),
+  fields: [{ name: 'withTopic', label: 'Also delete its topic', type: 'checkbox', value: nativeQueue ? '' : 'on' }],
+  async plan({ withTopic }) {
+    const request = { queue, force: Number((await describeQueue(queue)).statistics?.dead) > 0, deleteTopic: !!withTopic };
+    return dryRun({ deleteQueue: request }, {
+      note: ({ exact, dropped }) => [exact && !Number(dropped) ? 'It has no messages. ' : '', withTopic ? 'This cannot be undone.' : `The records stay in topic ${topic}.`],
+      command: command('queue delete', [queue], { force: request.force, 'delete-topic': request.deleteTopic }),
+      run: () => call('Queue.DeleteQueue', request).then(() => `Deleted queue ${queue}.`),
       next: ['queues'],
-    };
+    });
   },
 });
 

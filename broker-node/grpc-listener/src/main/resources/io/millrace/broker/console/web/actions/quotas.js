@@ -3,6 +3,7 @@ import { call } from '../api/client.js';
 import { command } from '../api/command.js';
 import { session } from '../api/session.js';
 import { byteRate, bytes, count, parseSize, sizeInput, words } from '../format.js';
+import { dryRun } from './plan.js';
 
 /** @type {Record<string, {label: string, format: import('../format.js').Format}>} */
 export const QUOTA_KINDS = {
@@ -60,25 +61,22 @@ export const setQuota = (current) => ({
     const entity = /** @type {Api.QuotaEntity} */ ({ type, name });
     const set = /** @type {Api.QuotaLimit} */ ({ kind, value: String(parseSize(limit)) });
     const refused = kind === 'PARTITIONS' ? 'new partitions' : 'writes';
-    return {
-      effect:
-        `Limits the ${words(kind)} of ${entityName(entity)} to ${QUOTA_KINDS[kind].format(set.value)} in the whole cluster.` +
-        (isRate(kind) ? ' Faster clients are throttled.' : ` At the limit, ${refused} are refused.`),
+    return dryRun({ alterQuotas: { entity, set: [set] } }, {
+      note: () => `It applies to the whole cluster. ${isRate(kind) ? 'Faster clients are throttled.' : `At the limit, ${refused} are refused.`}`,
       command: command('quota set', [words(type), name], { [optionOf(kind)]: kind === 'PARTITIONS' ? set.value : sizeInput(set.value) }),
       run: () => call('Quota.AlterQuotas', { entity, set: [set] }).then(() => 'Saved the quota.'),
-    };
+    });
   },
 });
 
 /** @type {(quota: Api.QuotaEntity & Api.QuotaLimit) => Action} */
-export const removeQuota = ({ type, name, kind, value }) => ({
+export const removeQuota = ({ type, name, kind }) => ({
   label: 'Remove',
   title: 'Remove quota',
   rights: ['administrator'],
   danger: true,
   confirm: name,
-  plan: () => ({
-    effect: `Removes the limit of ${QUOTA_KINDS[kind].format(value)} on the ${words(kind)} of ${entityName({ type, name })}.`,
+  plan: () => dryRun({ alterQuotas: { entity: { type, name }, unset: [kind] } }, {
     command: command('quota unset', [words(type), name, optionOf(kind)]),
     run: () => call('Quota.AlterQuotas', { entity: { type, name }, unset: [kind] }).then(() => 'Removed the quota.'),
   }),

@@ -2,8 +2,7 @@
 import { NAMESPACE, call } from '../api/client.js';
 import { command } from '../api/command.js';
 import { accessOf, may, session } from '../api/session.js';
-import { plural } from '../format.js';
-import { html } from '../view.js';
+import { dryRun } from './plan.js';
 
 export const OPERATIONS = ['read', 'write', 'create', 'delete', 'alter', 'describe', 'describe_configs', 'alter_configs', 'monitor'];
 export const RESOURCE_KINDS = ['topic', 'group', 'queue', 'transaction', 'namespace', 'cluster'];
@@ -40,9 +39,18 @@ const withImplied = (rule) =>
     ? [rule, { ...rule, operation: 'ACCESS_DESCRIBE_CONFIGS' }]
     : [rule];
 
-/** @type {(verb: string, rules: Api.AccessRule[]) => Content} */
-const ruleEffect = (verb, rules) =>
-  html`${verb} ${plural(rules.length, 'rule')}: <ul>${rules.map((rule) => html`<li><code>${ruleText(rule)}</code></li>`)}</ul>`;
+/** @param {Api.AccessRule} rule */
+const identity = (rule) => JSON.stringify([ruleText(rule), rule.prefix, rule.namespace]);
+
+/**
+ * Returns a rule with those that it implies, unless another rule implies them too.
+ * @type {(rule: Api.AccessRule, all: Api.AccessRule[]) => Api.AccessRule[]}
+ */
+function removedWith(rule, all) {
+  const others = all.filter((other) => identity(other) !== identity(rule));
+  const needed = new Set(others.flatMap((other) => withImplied(other).slice(1)).map(identity));
+  return withImplied(rule).filter((one) => one === rule || !needed.has(identity(one)));
+}
 
 /** @type {(namespace: string) => Right[]} */
 const rightsIn = (namespace) => [may(['alter', 'cluster']) ? ['alter', 'cluster'] : ['alter', 'namespace', namespace || session.namespace]];
@@ -69,11 +77,10 @@ export const addRule = () => ({
       address: from,
       namespace: '',
     });
-    return {
-      effect: ruleEffect('Adds', add),
+    return dryRun({ changeRules: { add } }, {
       command: command(verb, ruleWords(add[0]), { from }),
-      run: () => call('Access.ChangeRules', { add }).then(() => `Added ${plural(add.length, 'rule')}.`),
-    };
+      run: () => call('Access.ChangeRules', { add }).then(() => 'Added the rule.'),
+    });
   },
 });
 
@@ -84,14 +91,16 @@ export const removeRule = (rule) => ({
   rights: rightsIn(rule.namespace),
   danger: true,
   confirm: ruleWords(rule)[0],
-  plan: () => ({
-    effect: ruleEffect('Removes', withImplied(rule)),
-    command: command('rules remove', ruleWords(rule), {
-      deny: rule.deny,
-      from: rule.address,
-      exact: !rule.prefix && rule.name.endsWith('*'),
-      namespace: rule.namespace || (NAMESPACE ?? ''),
-    }),
-    run: () => call('Access.ChangeRules', { remove: withImplied(rule) }).then(() => 'Removed the rule.'),
-  }),
+  async plan() {
+    const remove = removedWith(rule, (await call('Access.ListRules', {})).rules);
+    return dryRun({ changeRules: { remove } }, {
+      command: command('rules remove', ruleWords(rule), {
+        deny: rule.deny,
+        from: rule.address,
+        exact: !rule.prefix && rule.name.endsWith('*'),
+        namespace: rule.namespace || (NAMESPACE ?? ''),
+      }),
+      run: () => call('Access.ChangeRules', { remove }).then(() => 'Removed the rule.'),
+    });
+  },
 });

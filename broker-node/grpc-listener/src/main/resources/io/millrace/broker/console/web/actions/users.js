@@ -5,6 +5,7 @@ import { session } from '../api/session.js';
 import { snippet } from '../components/clipboard.js';
 import { parsePeriod, period, periodInput, plural, words } from '../format.js';
 import { html } from '../view.js';
+import { dryRun } from './plan.js';
 
 /** @type {Action} */
 export const createUser = {
@@ -36,23 +37,24 @@ export const createUser = {
     const roles = values.roles.split(/[\s,]+/).filter(Boolean);
     const method = /** @type {Api.LoginMethod} */ (values.method);
     const login = method === 'PASSWORD' ? { 'no-password': !password } : { method: words(method) };
-    return {
-      effect: `Creates ${name} in namespace ${session.namespace}, with ${admin ? 'every permission' : `${plural(roles.length, 'role')}. Rules decide what the user may do`}.`,
+    const request = { name, method, password, roles, administrator: !!admin };
+    return dryRun({ createUser: request }, {
+      note: () => `The user belongs to namespace ${session.namespace}, and has ${admin ? 'every permission' : `${plural(roles.length, 'role')}. Rules decide what the user may do`}.`,
       command: command('user create', [name], { ...login, role: roles, admin: !!admin }),
-      run: () => call('Access.CreateUser', { name, method, password, roles, administrator: !!admin }).then(() => `Created user ${name}.`),
-    };
+      run: () => call('Access.CreateUser', request).then(() => `Created user ${name}.`),
+    });
   },
 };
 
 /** @type {(user: Api.UserDescription) => Action} */
-export const deleteUser = ({ name, tokens }) => ({
+export const deleteUser = ({ name }) => ({
   label: 'Delete',
   title: `Delete user ${name}`,
   rights: ['administrator'],
   danger: true,
   confirm: name,
-  plan: () => ({
-    effect: `Deletes the user with ${plural(tokens, 'token')} and its allow rules, and closes its connections.`,
+  plan: () => dryRun({ deleteUser: { name } }, {
+    note: () => 'Its connections are closed.',
     command: command('user delete', [name]),
     run: () => call('Access.DeleteUser', { name }).then(() => `Deleted user ${name}.`),
   }),
@@ -71,15 +73,15 @@ export const createToken = {
   plan({ name, lifetime, user, currentPassword }) {
     const lifetimeMillis = parsePeriod(lifetime);
     if (!lifetimeMillis) throw new Error('The lifetime must be greater than 0.');
-    return {
-      effect: `Creates a token with the permissions of ${user || session.user}, valid for ${period(lifetimeMillis)}.`,
+    return dryRun({ createToken: { name, user, lifetimeMillis } }, {
+      note: () => `It has the permissions of that user, and is valid for ${period(lifetimeMillis)}.`,
       command: command('token create', [], { user, name, lifetime: periodInput(lifetimeMillis) }),
       keepOpen: true,
       async run() {
         const { text } = await call('Access.CreateToken', { name, user, lifetimeMillis, currentPassword });
         return html`<p>Copy the token now. It is not shown again.</p>${snippet('token', text)}`;
       },
-    };
+    });
   },
 };
 
@@ -90,8 +92,8 @@ export const revokeToken = ({ id, name, user }) => ({
   rights: user === session.user ? [] : ['administrator'],
   danger: true,
   confirm: name || id,
-  plan: () => ({
-    effect: `Revokes this token of ${user} and those derived from it, and closes the connections that use them.`,
+  plan: () => dryRun({ revokeToken: { id } }, {
+    note: () => 'The connections that use a deleted token are closed.',
     command: command('token revoke', [id]),
     run: () => call('Access.RevokeToken', { id }).then(() => 'Revoked the token.'),
   }),
@@ -102,26 +104,22 @@ export const createNamespace = {
   label: 'Create namespace',
   rights: ['administrator'],
   fields: [{ name: 'name', label: 'Name', required: true }],
-  plan: ({ name }) => ({
-    effect: `Creates the empty namespace ${name}. AMQP clients use it as a virtual host.`,
+  plan: ({ name }) => dryRun({ createNamespace: { name } }, {
+    note: () => 'AMQP clients use it as a virtual host.',
     command: command('namespace create', [name], { namespace: false }),
     run: () => call('Namespace.CreateNamespace', { name }).then(() => `Created namespace ${name}.`),
   }),
 };
 
 /** @type {(namespace: Api.NamespaceSummary) => Action} */
-export const deleteNamespace = ({ name, topics }) => ({
+export const deleteNamespace = ({ name }) => ({
   label: 'Delete',
   title: `Delete namespace ${name}`,
   rights: ['administrator'],
   danger: true,
   confirm: name,
-  plan() {
-    if (topics) throw new Error(`The namespace has ${plural(topics, 'topic')}. Delete its topics, queues, groups and users first.`);
-    return {
-      effect: 'Deletes the namespace with its exchanges, policies, rules and quotas.',
-      command: command('namespace delete', [name], { namespace: false }),
-      run: () => call('Namespace.DeleteNamespace', { name }).then(() => `Deleted namespace ${name}.`),
-    };
-  },
+  plan: () => dryRun({ deleteNamespace: { name } }, {
+    command: command('namespace delete', [name], { namespace: false }),
+    run: () => call('Namespace.DeleteNamespace', { name }).then(() => `Deleted namespace ${name}.`),
+  }),
 });

@@ -6,6 +6,9 @@
 /** The namespace in the page's address. Without one, the broker uses that of the user. */
 export const NAMESPACE = new URLSearchParams(location.search).get('namespace');
 
+/** Opens the overview in the user's own namespace. */
+export const leaveNamespace = () => location.replace(location.pathname);
+
 /** Dispatched at the window when a call lacks a valid login. */
 export const LOGIN_NEEDED = 'login-needed';
 
@@ -13,6 +16,8 @@ export const LOGIN_NEEDED = 'login-needed';
 const READS = /\.(Browse|Describe|Explain|Export|List|Plan|Read|Search|Subscribe|Test|Verify|Who)/;
 /** These work even if the namespace is gone, so that the user can choose another one. */
 const WITHOUT_NAMESPACE = /^Namespace\.|^Access\.(Login|Logout|WhoAmI)$/;
+/** These refuse a wrong password as they would a missing login. */
+const WITH_PASSWORD = /^Access\.(Login|CreateToken)$/;
 const RETRY_MILLIS = 300;
 
 export class ApiError extends Error {
@@ -35,7 +40,7 @@ const noResponse = (method, message = 'The broker is not responding. Check that 
 
 /** @type {(method: Method, response: Response) => Promise<ApiError>} */
 async function errorOf(method, response) {
-  if (response.status === 401 && method !== 'Access.Login') dispatchEvent(new Event(LOGIN_NEEDED));
+  if (response.status === 401 && !WITH_PASSWORD.test(method)) dispatchEvent(new Event(LOGIN_NEEDED));
   const text = await response.text();
   const message = `HTTP ${response.status}: ${text.slice(0, 500)}`;
   try {

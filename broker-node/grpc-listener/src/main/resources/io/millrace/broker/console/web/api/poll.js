@@ -3,6 +3,7 @@ import { update } from '../view.js';
 import { ApiError, hasCode } from './client.js';
 
 const RELOAD = 'reload-data';
+const RETRY_REFUSED = 'retry-refused';
 /** A slow load is repeated less often: the pause is at least this multiple of its duration. */
 const REST = 5;
 const MAX_PAUSE_MILLIS = 15000;
@@ -10,6 +11,9 @@ const RECONNECT_MILLIS = 5000;
 
 /** Reloads everything on the page. */
 export const reload = () => dispatchEvent(new Event(RELOAD));
+
+/** Repeats the loads that were refused for lack of a right. */
+export const retryRefused = () => dispatchEvent(new Event(RETRY_REFUSED));
 
 /**
  * Loads now, and then every `seconds` while the page is visible. With 0, it loads again only after an action or a lost connection.
@@ -64,6 +68,7 @@ export function poll(signal, seconds, load, inputs = () => null, isHeld = () => 
     { signal },
   );
   addEventListener(RELOAD, run, { signal });
+  addEventListener(RETRY_REFUSED, () => hasCode(polled.error, 'NOT_AUTHORIZED') && run(), { signal });
   signal.addEventListener('abort', stop);
   run();
   return polled;

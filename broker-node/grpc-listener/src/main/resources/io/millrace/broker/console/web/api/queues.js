@@ -97,13 +97,14 @@ export async function explainQueue(queue, options) {
  * @param {(messages: number) => void} [onProgress]
  */
 export async function resolveDead(request, onProgress) {
-  const total = { messages: 0, skipped: 0, problems: new Set(), sources: new Set() };
+  const total = { messages: 0, skipped: 0, groups: /** @type {Api.DeadMessageGroup[]} */ ([]), selected: /** @type {Api.PartitionRange[]} */ ([]) };
   let { ranges } = request;
   do {
     const response = await call('Queue.ResolveDeadMessages', { ...request, ranges });
     total.messages += Number(response.messages);
     total.skipped += Number(response.skipped);
-    response.groups.forEach((group) => (group.problem ? total.problems.add(group.problem) : total.sources.add(group.source)));
+    total.groups.push(...response.groups);
+    total.selected = total.selected.concat(response.selected);
     ranges = response.remaining;
     if (ranges.length) onProgress?.(total.messages);
   } while (ranges.length);

@@ -1,6 +1,7 @@
 // The user, and what the user may do. The broker checks every call itself: these answers only disable buttons.
 import { update } from '../view.js';
-import { NAMESPACE, call } from './client.js';
+import { NAMESPACE, call, leaveNamespace } from './client.js';
+import { retryRefused } from './poll.js';
 
 const DECISION_MILLIS = 30000;
 const MAX_DECISIONS = 1000;
@@ -9,11 +10,18 @@ export const session = { user: '', secured: false, administrator: false, namespa
 
 /** @type {Map<string, {allowed: boolean, expires: number}>} */
 const decisions = new Map();
+let knownRights = '';
 
 /** @param {{signal: AbortSignal}} options */
 export async function loadSession(options) {
-  const { user, secured, administrator, namespace } = await call('Access.WhoAmI', {}, options);
-  if (user !== session.user) decisions.clear();
+  const { user, secured, administrator, namespace, rulesHash } = await call('Access.WhoAmI', {}, options);
+  if (NAMESPACE && session.user && user !== session.user) leaveNamespace();
+  const rights = JSON.stringify([user, administrator, rulesHash]);
+  if (rights !== knownRights) {
+    knownRights = rights;
+    decisions.clear();
+    queueMicrotask(retryRefused);
+  }
   return Object.assign(session, { user, secured, administrator, namespace: NAMESPACE || namespace });
 }
 

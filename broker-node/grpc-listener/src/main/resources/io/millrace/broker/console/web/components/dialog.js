@@ -11,6 +11,9 @@ import { toast } from './toast.js';
 
 const TYPING_MILLIS = 200;
 
+/** Thrown by a plan that has changed nothing, because its effect is no longer the one that was shown. */
+export class PlanChanged extends Error {}
+
 /** @type {ActionDialog | undefined} */
 let current;
 
@@ -26,6 +29,7 @@ class ActionDialog {
   /** @type {Content} */
   result;
   isOutcomeUnknown = false;
+  hasPlanChanged = false;
   confirmation = { name: '' };
   closed = new AbortController();
   /** Counts changes of the form, so that the plan for earlier values is discarded. */
@@ -40,7 +44,7 @@ class ActionDialog {
   }
 
   onChange() {
-    this.phase = 'planning';
+    Object.assign(this, { phase: 'planning', hasPlanChanged: false });
     this.version++;
     clearTimeout(this.timer);
     this.timer = setTimeout(() => this.replan(), TYPING_MILLIS);
@@ -66,8 +70,12 @@ class ActionDialog {
     return missingRight(this.action.rights);
   }
 
+  get confirm() {
+    return this.action.confirm ?? this.plan?.confirm;
+  }
+
   get canSubmit() {
-    if (legible(this.confirmation.name) !== legible(this.action.confirm ?? '')) return false;
+    if (this.confirm && legible(this.confirmation.name) !== legible(this.confirm)) return false;
     // A fast typist need not wait for the plan of a harmless action.
     if (this.phase === 'planning') return !this.action.danger && this.fields.length > 0;
     return this.phase === 'planned' && !!this.plan && !this.missingRight;
@@ -76,13 +84,16 @@ class ActionDialog {
   /** @param {Event} event */
   async submit(event) {
     event.preventDefault();
-    if (this.canSubmit && this.phase === 'planning') await this.replan();
+    if (this.canSubmit && this.phase === 'planning') {
+      await this.replan();
+      if (this.plan?.hasWarnings) return;
+    }
     if (this.canSubmit && this.phase === 'planned' && this.plan && current === this) await this.run(this.plan);
   }
 
   /** @param {Plan} plan */
   async run(plan) {
-    Object.assign(this, { phase: 'running', error: undefined });
+    Object.assign(this, { phase: 'running', error: undefined, hasPlanChanged: false });
     update();
     const report = (/** @type {Content} */ result) => {
       this.result = result;
@@ -97,6 +108,7 @@ class ActionDialog {
         toast(this.result);
       }
     } catch (error) {
+      if (error instanceof PlanChanged) return this.showNewPlan();
       this.isOutcomeUnknown = error instanceof ApiError && error.detail.effect === 'UNKNOWN';
       Object.assign(this, { error, result: undefined, phase: this.isOutcomeUnknown ? 'done' : 'planned' });
       if (current !== this && error instanceof ApiError) toast(`${this.action.label}: ${error.message}`);
@@ -106,6 +118,15 @@ class ActionDialog {
     if (current !== this) return;
     focus('#action .close');
     element()?.querySelector('.problem')?.scrollIntoView();
+  }
+
+  async showNewPlan() {
+    if (current !== this) return toast(`${this.action.label}: nothing was changed, because the effect is no longer the one that was shown.`);
+    await this.replan();
+    this.hasPlanChanged = true;
+    reload();
+    await update();
+    focus('#action .close');
   }
 
   close() {
@@ -125,7 +146,8 @@ class ActionDialog {
   }
 
   view() {
-    const { label, title = label, submit = label, danger, confirm } = this.action;
+    const { label, title = label, submit = label, danger } = this.action;
+    const { confirm } = this;
     const isStarted = this.phase === 'running' || this.phase === 'done';
     const onKey = (/** @type {KeyboardEvent} */ event) => event.key === 'Enter' && (event.ctrlKey || event.metaKey) && this.submit(event);
     return html`
@@ -141,6 +163,7 @@ class ActionDialog {
             ${when(confirm, () => inputs('confirm', [{ name: 'name', label: `Type ${confirm} to confirm` }], this.confirmation, update))}`
           }
           ${this.missingRight ? notice(this.missingRight, 'warn') : when(this.error, problem)}
+          ${when(this.hasPlanChanged, () => notice('Nothing was changed, because the effect is no longer the one that was shown. Check it, and confirm again.', 'warn'))}
           ${when(this.isOutcomeUnknown, () => notice('The action may have happened. The page is being reloaded: check it before you try again.', 'warn'))}
           <div class="buttons">
             <button type="button" class="close" @click=${() => this.close()}>${isStarted ? 'Close' : 'Cancel'}</button>

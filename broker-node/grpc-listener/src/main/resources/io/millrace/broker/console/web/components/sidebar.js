@@ -1,5 +1,5 @@
 // The navigation, with the namespace, the user and the theme. On a phone it is a bar at the top.
-import { LOGIN_NEEDED, NAMESPACE, call } from '../api/client.js';
+import { LOGIN_NEEDED, NAMESPACE, call, leaveNamespace } from '../api/client.js';
 import { poll } from '../api/poll.js';
 import { session } from '../api/session.js';
 import { TIME_ZONE } from '../format.js';
@@ -46,7 +46,7 @@ function switchTheme() {
 
 const logOut = () =>
   call('Access.Logout', {}).then(
-    () => dispatchEvent(new Event(LOGIN_NEEDED)),
+    () => (NAMESPACE ? leaveNamespace() : dispatchEvent(new Event(LOGIN_NEEDED))),
     (error) => toast(`Failed to log out. ${error.message}`),
   );
 

@@ -93,10 +93,11 @@ function routeTest(exchange, signal) {
 }
 
 /** @param {Api.UnroutableMessages} unroutable */
-const unroutableNotice = ({ exchange, messages, lastMillis, lastRoutingKey: key }) =>
+const unroutableNotice = ({ exchange, messages, deadLetters, lastMillis, lastRoutingKey: key }) =>
   notice(
     html`
   ${plural(messages, 'message')} reached no queue, the last at ${time(lastMillis)}.
+  ${when(Number(deadLetters), () => `They include ${plural(deadLetters, 'dropped dead letter')}.`)}
   ${when(key, () => link(['exchange', exchange], `Test its routing key ${key}`, { key, test: 'on' }))}`,
     'warn',
   );
@@ -117,10 +118,10 @@ export function exchangePage(name, signal) {
     ${heading(name || 'Default exchange', {
       parent: 'Exchanges',
       about: described.value && [badge(described.value.type), ' ', exchangeFeatures(described.value)],
-      actions: when(described.value, ({ internal, bindings }) => [
+      actions: when(described.value, ({ internal }) => [
         when(!internal, () => button(publishMessage(name), 'primary')),
         when(name, () => button(addBinding({ source: name }))),
-        when(!isBuiltIn(name), () => button(deleteExchange(name, bindings.length))),
+        when(!isBuiltIn(name), () => button(deleteExchange(name))),
       ]),
     })}
     ${loaded(

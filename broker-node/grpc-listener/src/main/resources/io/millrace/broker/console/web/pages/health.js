@@ -1,6 +1,6 @@
 // Decides what needs attention, and what to do about it.
 import { entityName, isRate } from '../actions/quotas.js';
-import { call } from '../api/client.js';
+import { call, ifAllowed } from '../api/client.js';
 import { readMetrics } from '../api/cluster.js';
 import { listGroups } from '../api/groups.js';
 import { isDeadLetter, listQueues } from '../api/queues.js';
@@ -14,6 +14,7 @@ import { NEARLY_FULL, listQuotas } from './quotas.js';
 /** @import { Metrics } from '../api/cluster.js' */
 /** @import { Options } from '../api/client.js' */
 /** @typedef {Awaited<ReturnType<typeof loadApplications>>} Applications */
+/** @typedef {Map<string, boolean | undefined>} Inspected whether idle queues begin with a dead letter, in the order of their inspection */
 
 /** Younger backlogs of active consumers are normal. */
 const LATE_MILLIS = 60000;
@@ -21,7 +22,8 @@ const LATE_MILLIS = 60000;
 const RECENT_MILLIS = 15 * 60000;
 /** Lag is compared with that of two minutes ago. */
 const TREND_SAMPLES = 9;
-const MAX_INSPECTED_QUEUES = 8;
+/** One load inspects this many queues or routes. */
+const MAX_INSPECTED = 20;
 
 const CHECK_LOG = 'If the problem persists, check the log of that broker.';
 const STARTING = 'This is normal while brokers are starting. Otherwise, check that all brokers are running and can reach each other.';
@@ -100,13 +102,14 @@ function groupFindings({ name, state, topics, lagRecords, lagMillis }, metrics, 
   );
 }
 
-/** @type {(queue: Api.AmqpQueueInfo & {paused?: boolean}, hasDeadLetters: boolean, metrics: Metrics) => Finding[]} */
+/** @type {(queue: Api.AmqpQueueInfo & {paused?: boolean}, hasDeadLetters: boolean | undefined, metrics: Metrics) => Finding[]} */
 function queueFindings({ name, statistics, paused }, hasDeadLetters, metrics) {
   const tab = (/** @type {string} */ label) => href(['queue', name, label]);
   if (!statistics) return report(true, tab('ready'), `The counts of queue ${name} are unknown.`, NO_COUNTS);
   const [ready, unacked] = [Number(statistics.ready), Number(statistics.unacked)];
   const dead = metrics.values('queue.dead.messages', name).slice(-RECENT_MILLIS / metrics.stepMillis);
   const newDead = Number(statistics.dead) - Math.min(dead[0] || 0, ...dead.filter(Number.isFinite));
+  const idleAdvice = hasDeadLetters === false ? 'Start its consumers, or delete the queue if it is unused.' : 'Open the queue to see its messages.';
   const isStuck = unacked && Number(statistics.oldestMillis) > 5 * LATE_MILLIS && !statistics.acked?.perSecond;
   return [
     ...report(
@@ -125,7 +128,7 @@ function queueFindings({ name, statistics, paused }, hasDeadLetters, metrics) {
       ready && !hasDeadLetters && (paused || !statistics.consumers),
       tab('ready'),
       `Queue ${name} has ${plural(ready, 'ready message')} and ${paused ? 'is paused' : 'no consumers'}.`,
-      paused ? 'Resume it when its consumers are ready.' : 'Start its consumers, or delete the queue if it is unused.',
+      paused ? 'Resume it when its consumers are ready.' : idleAdvice,
     ),
     ...report(
       newDead > 0,
@@ -149,13 +152,36 @@ function queueFindings({ name, statistics, paused }, hasDeadLetters, metrics) {
 }
 
 /** @param {Api.UnroutableMessages} unroutable */
-const routeFindings = ({ exchange, messages, lastMillis, lastRoutingKey }) =>
-  report(
-    Date.now() - Number(lastMillis) < RECENT_MILLIS,
-    href(['exchange', exchange], { key: lastRoutingKey, test: 'on' }),
-    `Exchange ${exchange || '(default)'} routed ${plural(messages, 'message')} to no queue.`,
-    'Test the route to see why no binding matches.',
+function routeFindings({ exchange, messages, deadLetters, lastRoutingKey, lastHadRoute }) {
+  const name = exchange || '(default)';
+  const target = href(['exchange', exchange], { key: lastRoutingKey, test: 'on' });
+  const advice = lastHadRoute
+    ? 'The last one had a route, but its queues were full, or it was dead-lettered in a cycle.'
+    : 'Check that the exchange exists, and test the route to see why no binding matches.';
+  const published = Number(messages) - Number(deadLetters);
+  return [
+    ...report(Number(deadLetters), target, `Exchange ${name} dropped ${plural(deadLetters, 'dead letter')}.`, advice, 'bad'),
+    ...report(published, target, `Exchange ${name} routed ${plural(published, 'message')} to no queue.`, 'Test the route to see why no binding matches.'),
+  ];
+}
+
+/**
+ * Returns the exchanges with recent unroutable messages, except for those whose last message would reach a queue now.
+ * @type {(exchanges: Api.UnroutableMessages[], options: Options) => Promise<Api.UnroutableMessages[]>}
+ */
+async function brokenRoutes(exchanges, options) {
+  const recent = exchanges.filter(({ lastMillis }) => Date.now() - Number(lastMillis) < RECENT_MILLIS);
+  const repaired = await Promise.all(
+    recent.slice(0, MAX_INSPECTED).map(
+      async ({ exchange, lastRoutingKey: routingKey, lastHadRoute }) =>
+        !lastHadRoute &&
+        // An empty routing key may be one that the user has no right to see.
+        (routingKey || (exchange && (await hasRight(['read', 'topic', exchange])))) &&
+        (await ifAllowed(call('Exchange.TestRoute', { message: { exchange, routingKey } }, options)))?.routed,
+    ),
   );
+  return recent.filter((_, index) => !repaired[index]);
+}
 
 /** @param {import('./quotas.js').Quota} quota */
 const quotaFindings = (quota) =>
@@ -167,30 +193,40 @@ const quotaFindings = (quota) =>
   );
 
 /**
- * Returns the names of the unconsumed queues that begin with a dead letter.
- * @type {(queues: Api.AmqpQueueInfo[], options: Options) => Promise<string[]>}
+ * Returns undefined if the first ready message cannot be read.
+ * @type {(queue: string, options: Options) => Promise<boolean | undefined>}
  */
-async function deadLetterQueues(queues, options) {
-  const candidates = queues.filter(({ statistics }) => Number(statistics?.ready) && !statistics?.consumers).slice(0, MAX_INSPECTED_QUEUES);
-  const results = await Promise.allSettled(
-    candidates.map(
-      async ({ name }) =>
-        (await hasRight(['read', 'queue', name])) &&
-        (
-          await call(
-            'Queue.BrowseQueue',
-            { queue: name, view: 'VIEW_READY', allPartitions: true, limit: 1, withContent: true, maxValueBytes: 0 },
-            options,
-          )
-        ).messages.some((message) => isDeadLetter(name, message)),
-    ),
+async function beginsWithDeadLetter(queue, options) {
+  if (!(await hasRight(['read', 'queue', queue]))) return undefined;
+  const { messages } = await call(
+    'Queue.BrowseQueue',
+    { queue, view: 'VIEW_READY', allPartitions: true, limit: 1, withContent: true, maxValueBytes: 0 },
+    options,
   );
-  return results.flatMap((result, index) => (result.status === 'fulfilled' && result.value ? [candidates[index].name] : []));
+  return messages.length ? isDeadLetter(queue, messages[0]) : undefined;
 }
 
-/** @param {Options} options */
-export async function loadApplications(options) {
-  const [{ groups, problems }, queues, { exchanges }, quotas] = await Promise.all([
+/**
+ * Inspects the next queues that have messages and no consumers: first the new ones, then those inspected longest ago.
+ * @type {(queues: Api.AmqpQueueInfo[], inspected: Inspected, options: Options) => Promise<void>}
+ */
+async function inspectIdleQueues(queues, inspected, options) {
+  const idle = new Set(queues.filter(({ statistics }) => Number(statistics?.ready) && !statistics?.consumers).map(({ name }) => name));
+  for (const name of inspected.keys()) if (!idle.has(name)) inspected.delete(name);
+  const next = [...[...idle].filter((name) => !inspected.has(name)), ...inspected.keys()].slice(0, MAX_INSPECTED);
+  const results = await Promise.all(next.map((name) => beginsWithDeadLetter(name, options).catch(() => inspected.get(name))));
+  next.forEach((name, index) => {
+    inspected.delete(name);
+    inspected.set(name, results[index]);
+  });
+}
+
+/**
+ * @param {Inspected} inspected is updated
+ * @param {Options} options
+ */
+export async function loadApplications(inspected, options) {
+  const [{ groups, problems }, queues, { exchanges, missingBrokers }, quotas] = await Promise.all([
     listGroups(options),
     listQueues(options),
     call('Exchange.ListUnroutable', {}, options),
@@ -199,14 +235,15 @@ export async function loadApplications(options) {
   const of = [...groups.filter((group) => group.lagRecords), ...queues.filter((queue) => Number(queue.statistics?.dead))].map(
     ({ name }) => name,
   );
-  const [metrics, withDeadLetters] = await Promise.all([
+  const [metrics, broken] = await Promise.all([
     readMetrics({ figures: ['group.lag.records', 'queue.dead.messages'], of, samples: 60 }, options),
-    deadLetterQueues(queues, options),
+    brokenRoutes(exchanges, options),
+    inspectIdleQueues(queues, inspected, options),
   ]);
   return {
     groups,
     queues,
-    withDeadLetters,
+    withDeadLetters: [...inspected.keys()].filter((name) => inspected.get(name)),
     quotas: quotas.filter(({ type, name }) => name === (type === 'USER' ? session.user : session.namespace)),
     findings: (/** @type {Set<string>} */ mirrors) => [
       ...report(
@@ -217,8 +254,9 @@ export async function loadApplications(options) {
       ),
       ...quotas.flatMap(quotaFindings),
       ...groups.flatMap((group) => groupFindings(group, metrics, mirrors)),
-      ...queues.flatMap((queue) => queueFindings(queue, withDeadLetters.includes(queue.name), metrics)),
-      ...exchanges.flatMap(routeFindings),
+      ...queues.flatMap((queue) => queueFindings(queue, inspected.get(queue.name), metrics)),
+      ...broken.flatMap(routeFindings),
+      ...report(missingBrokers.length, href(['exchanges']), 'The counts of unroutable messages are incomplete.', `Broker ${some(missingBrokers)} did not respond.`),
     ],
   };
 }

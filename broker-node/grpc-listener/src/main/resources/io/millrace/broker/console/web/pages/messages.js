@@ -25,6 +25,7 @@ import { conditionFlags, conditionRequest, isSearch, keyFormatHint, queueSearchF
 /** @import { Resolution } from '../actions/dead.js' */
 /** @typedef {Api.BrowsedMessage & Api.QueueMessage} Message */
 /** @typedef {Awaited<ReturnType<typeof browse>>} Listing */
+/** @typedef {Map<string, Message>} Ticks the selected messages of all pages, by their place */
 
 /** @param {Message} message */
 const reasonOf = (message) =>
@@ -122,13 +123,13 @@ function byReason(queue, resolutions, signal) {
   ];
 }
 
-/** @type {(selected: Set<string>) => Column<Message>} */
+/** @type {(selected: Ticks) => Column<Message>} */
 const selectColumn = (selected) => ({
   name: 'Select',
   style: 'select',
   cell: (message) =>
     html`<input type="checkbox" aria-label="Select ${placeOf(message)}" .checked=${selected.has(placeOf(message))} @change=${() => {
-      if (!selected.delete(placeOf(message))) selected.add(placeOf(message));
+      if (!selected.delete(placeOf(message))) selected.set(placeOf(message), message);
       update();
     }}>`,
 });
@@ -136,11 +137,13 @@ const selectColumn = (selected) => ({
 /** @param {Api.MessageView} view */
 const stateOf = (view) => words(view).replace('view ', '');
 
-/** @type {(queue: string, listing: Listing, messages: Message[] | undefined, scope?: string) => Content} */
-const resolveButtons = (queue, { resolutions }, messages, scope) =>
-  resolutions.map((action) => button(resolveMessages(queue, action, { messages }, scope)));
+/** @type {(queue: string, listing: Listing, selected: Ticks, messages: Message[] | undefined, scope?: string) => Content} */
+function resolveButtons(queue, { resolutions }, selected, messages, scope) {
+  const onDone = () => (messages ? messages.forEach((message) => selected.delete(placeOf(message))) : selected.clear());
+  return resolutions.map((action) => button(resolveMessages(queue, action, { messages, onDone }, scope)));
+}
 
-/** @type {(queue: Queue, listing: Listing, selected: Set<string>, ifEmpty: Content) => Content} */
+/** @type {(queue: Queue, listing: Listing, selected: Ticks, ifEmpty: Content) => Content} */
 function messageTable({ name, topic, partitionCount, nativeQueue }, listing, selected, ifEmpty) {
   const { messages, view, withContent, hasDeadLetters, resolutions } = listing;
   return table(messages, {
@@ -164,25 +167,31 @@ function messageTable({ name, topic, partitionCount, nativeQueue }, listing, sel
       },
       withContent && VALUE_COLUMN,
       resolutions.length > 0 &&
-        actions((message) => when(!hasDeadLetters || isDeadLetter(name, message), () => resolveButtons(name, listing, [message]))),
+        actions((message) => when(!hasDeadLetters || isDeadLetter(name, message), () => resolveButtons(name, listing, selected, [message]))),
     ],
   });
 }
 
 /**
- * Returns undefined if no listed message is selected.
- * @type {(queue: string, listing: Listing, selected: Set<string>) => Content}
+ * Returns undefined if no message is selected.
+ * @type {(queue: string, listing: Listing, selected: Ticks) => Content}
  */
 function selectionButtons(queue, listing, selected) {
-  const chosen = listing.messages.filter((message) => selected.has(placeOf(message)));
-  return chosen.length ? resolveButtons(queue, listing, chosen, `${chosen.length} selected`) : undefined;
+  if (!selected.size) return undefined;
+  const clear = () => {
+    selected.clear();
+    update();
+  };
+  return html`
+    ${resolveButtons(queue, listing, selected, [...selected.values()], `${selected.size} selected`)}
+    <button type="button" @click=${clear}>Clear selection</button>`;
 }
 
 /** @type {(view: Api.MessageView, queue: () => Queue, signal: AbortSignal) => View} */
 function allMessages(view, queue, signal) {
   const { name } = queue();
-  /** @type {Set<string>} */
-  const selected = new Set();
+  /** @type {Ticks} */
+  const selected = new Map();
   /** @type {Polled<Listing>} */
   const page = poll(
     signal,
@@ -192,7 +201,6 @@ function allMessages(view, queue, signal) {
     () => page.value?.messages.some((message) => placeOf(message) === param('open')),
   );
   const showReasons = outlet(signal);
-  const target = view === 'VIEW_DEAD' ? deadLetterTarget(queue, signal) : () => nothing;
 
   return () =>
     loaded(page, (listing) => {
@@ -206,11 +214,11 @@ function allMessages(view, queue, signal) {
         <div class="pager">
           <span>${withContent ? 'Browsing does not consume or reorder messages.' : `The content requires the read permission on queue ${name}.`}
             ${when(view === 'VIEW_DELAYED', () => 'The count of ready messages includes these.')}</span>
-          ${selectionButtons(name, listing, selected) ?? resolveButtons(name, listing, undefined, 'all')}
+          ${selectionButtons(name, listing, selected) ?? resolveButtons(name, listing, selected, undefined, 'all')}
           ${cursorButtons(next, 'First page', 'Next')}
         </div>`,
       )}
-      ${messageTable(queue(), listing, selected, html`<p>No ${stateOf(view)} messages${isPartial ? ' on this page' : ''}. ${target()}</p>`)}`;
+      ${messageTable(queue(), listing, selected, html`<p>No ${stateOf(view)} messages${isPartial ? ' on this page' : ''}. ${when(view === 'VIEW_DEAD', () => deadLetterTarget(queue()))}</p>`)}`;
     });
 }
 
@@ -221,8 +229,8 @@ function allMessages(view, queue, signal) {
 function matchingMessages(view, queue, query, signal) {
   const { name } = queue();
   const state = stateOf(view);
-  /** @type {Set<string>} */
-  const selected = new Set();
+  /** @type {Ticks} */
+  const selected = new Map();
   const page = poll(
     signal,
     0,
@@ -236,7 +244,7 @@ function matchingMessages(view, queue, query, signal) {
       return html`
       <div class="pager">
         <span role="status">Found ${count(messages.length)} in ${plural(examined, `${state} message`)}. ${next ? 'More may follow.' : 'The search is complete.'}</span>
-        ${selectionButtons(name, listing, selected) ?? resolveButtons(name, listing, messages, `${messages.length} found`)}
+        ${selectionButtons(name, listing, selected) ?? resolveButtons(name, listing, selected, messages, `${messages.length} found`)}
         ${cursorButtons(next, 'First page', 'Search further')}
       </div>
       ${unparsedNotice(unparsed, 'message')}

@@ -59,6 +59,12 @@ function verdict(cluster, findings, isChecking) {
     ${when(!isAllShown, () => html`<div>${link([''], `Show all ${count(findings.length)}`, { problems: 'all' })}</div>`)}`;
 }
 
+const UNKNOWN_STATE = html`
+  <div class="verdict bad">
+    ${icon('bad')}
+    <div><h1>The state of the cluster is unknown</h1><p class="about">The console of another broker may be able to show it.</p></div>
+  </div>`;
+
 /** @type {<Row>(rows: Row[], amount: (row: Row) => number) => Row[]} */
 const largest = (rows, amount) =>
   rows
@@ -109,7 +115,9 @@ const backlogs = ({ groups, queues, withDeadLetters }) => html`
 export function overviewPage(_, signal) {
   const cluster = poll(signal, 5, (options) => call('Admin.DescribeCluster', { withHealth: true }, options));
   const metrics = poll(signal, 15, (options) => readMetrics({ figures: [...TILES.map(([, figure]) => figure), 'disk.full'] }, options));
-  const applications = poll(signal, 5, loadApplications);
+  /** @type {import('./health.js').Inspected} */
+  const inspected = new Map();
+  const applications = poll(signal, 5, (options) => loadApplications(inspected, options));
   const backup = poll(signal, 15, loadBackupFindings);
   const mirrors = poll(signal, 15, loadMirrors);
   const topics = poll(signal, 10, (options) => call('Admin.ListTopics', { withoutPartitions: true, limit: 1 }, options));
@@ -117,26 +125,27 @@ export function overviewPage(_, signal) {
 
   return () =>
     loaded(cluster, (described) => {
-      const past = metrics.value ?? NO_METRICS;
+      if (cluster.error) return UNKNOWN_STATE;
+      const past = (!metrics.error && metrics.value) || NO_METRICS;
+      const checked = applications.error ? undefined : applications.value;
       const findings = [
-        ...failedCheck('the cluster', cluster.error),
         ...clusterFindings(described, past),
-        ...(backup.value ?? []),
-        ...(mirrors.value?.findings ?? []),
-        ...failedCheck('groups and queues', !cluster.error && applications.error),
-        ...(applications.value?.findings(mirrors.value?.topics ?? new Set()) ?? []),
+        ...(backup.error ? failedCheck('backups', backup.error) : (backup.value ?? [])),
+        ...(mirrors.error ? failedCheck('mirrors', mirrors.error) : (mirrors.value?.findings ?? [])),
+        ...failedCheck('groups and queues', applications.error),
+        ...(checked?.findings(mirrors.value?.topics ?? new Set()) ?? []),
       ];
       return html`
-      ${verdict(described, findings, !applications.value && !applications.error)}
+      ${verdict(described, findings, [applications, backup, mirrors].some(({ value, error }) => !value && !error))}
       ${when(may(['monitor', 'cluster']), () => figures(TILES.map(([name, figure, format]) => [name, format(past.last(figure)), spark(past.values(figure), format)])))}
       ${
         topics.value?.total === 0
           ? empty(
               html`<p>No topics yet. Create one here, or connect a client.</p><div class="buttons">${button(createTopic, 'primary')}${button(createQueue)}</div>`,
             )
-          : when(applications.value, backlogs)
+          : when(checked, backlogs)
       }
-      ${when(applications.value?.quotas, (quotas) => when(quotas.length, () => section('Quotas', quotaTable(quotas, 'quotas'))))}
+      ${when(checked?.quotas, (quotas) => when(quotas.length, () => section('Quotas', quotaTable(quotas, 'quotas'))))}
       ${replicaMoves(described)}
       ${connect()}`;
     });

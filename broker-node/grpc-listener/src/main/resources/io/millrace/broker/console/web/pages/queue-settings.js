@@ -1,13 +1,13 @@
 // The settings, arguments and bindings of a queue.
 import { addBinding } from '../actions/exchanges.js';
 import { editQueue } from '../actions/queues.js';
-import { call, ifAllowed } from '../api/client.js';
+import { call } from '../api/client.js';
 import { effectiveText } from '../api/policies.js';
 import { poll } from '../api/poll.js';
 import { button } from '../components/dialog.js';
 import { badge, commas, loaded, properties, quiet, section } from '../components/parts.js';
 import { exchangeLink } from '../components/record.js';
-import { count, period, size, words } from '../format.js';
+import { count, period, size, some, words } from '../format.js';
 import { link } from '../router.js';
 import { html, when } from '../view.js';
 import { bindingTable } from './exchange.js';
@@ -15,31 +15,25 @@ import { effectiveSection, ruleValue } from './policies.js';
 
 /** @import { Queue } from '../api/queues.js' */
 
+/** @param {Api.DeadLetterRouteTest} route */
+function testedRoute({ queues, unroutedKeys, complete, problem, kept }) {
+  const fate = kept ? 'stay in this queue' : 'are dropped';
+  if (problem) return html`<strong>They ${fate}.</strong> ${problem} ${when(unroutedKeys.length, () => `Tested keys: ${some(unroutedKeys)}.`)}`;
+  return html`
+    ${when(queues.length, () => html`It routes ${complete && !unroutedKeys.length ? 'them' : 'some'} to ${commas(queues.slice(0, 10).map((name) => link(['queue', name])))}.`)}
+    ${when(unroutedKeys.length, () => `Those with the routing key ${some(unroutedKeys)} reach no queue, and ${fate}.`)}
+    ${when(!complete, () => 'The route depends on each message: test it at the exchange.')}`;
+}
+
 /**
- * Returns a view that says where the dead messages of a queue go.
- * @type {(queue: () => Queue, signal: AbortSignal) => View}
+ * Says where the dead messages of a queue go.
+ * @param {Queue} queue
  */
-export function deadLetterTarget(queue, signal) {
-  const [exchange, routingKey] = ['dead-letter-exchange', 'dead-letter-routing-key'].map((key) => effectiveText(queue().effective, key));
-  const targets = poll(signal, 0, async (options) => {
-    if (exchange === undefined) return [];
-    if (routingKey !== undefined)
-      return (await ifAllowed(call('Exchange.TestRoute', { message: { exchange, routingKey } }, options)))?.queues ?? [];
-    // Each message keeps its own routing key, so any bound queue can receive it.
-    const bindings = (await ifAllowed(call('Exchange.ListBindings', { source: exchange }, options)))?.bindings ?? [];
-    return [...new Set(bindings.filter((binding) => !binding.toExchange).map((binding) => binding.destination))];
-  });
-  return () => {
-    const {
-      settings: { deadLetterTopic },
-      nativeQueue,
-    } = queue();
-    const links = (targets.value ?? []).slice(0, 10).map((name) => link(['queue', name]));
-    if (exchange !== undefined)
-      return html`Dead letters go to exchange ${exchangeLink(exchange)}${when(links.length, () => html`, which routes to ${commas(links)}`)}.`;
-    if (deadLetterTopic) return html`Dead letters go to topic ${link(['topic', deadLetterTopic])}.`;
-    return nativeQueue ? 'Dead messages stay in this queue until you redrive or discard them.' : 'This queue has no dead-letter exchange.';
-  };
+export function deadLetterTarget({ effective, settings, nativeQueue }) {
+  const exchange = effectiveText(effective, 'dead-letter-exchange');
+  if (settings.deadLetterTopic) return html`Dead letters go to topic ${link(['topic', settings.deadLetterTopic])}.`;
+  if (exchange !== undefined) return html`Dead letters go to exchange ${exchangeLink(exchange)}. ${when(effective.deadLetterRoute, testedRoute)}`;
+  return nativeQueue ? 'Dead messages stay in this queue until you redrive or discard them.' : 'This queue has no dead-letter exchange.';
 }
 
 /** @type {(value: string | number | undefined, format: import('../format.js').Format) => string} */
@@ -74,7 +68,6 @@ const amqpSettings = (queue) => [
 /** @type {(queue: () => Queue) => Page} */
 export const queueSettingsTab = (queue) => (name, signal) => {
   const bound = poll(signal, 10, (options) => call('Exchange.ListBindings', { queue: name }, options));
-  const target = deadLetterTarget(queue, signal);
   return () => {
     const { nativeQueue, topic } = queue();
     return html`
@@ -82,7 +75,7 @@ export const queueSettingsTab = (queue) => (name, signal) => {
         'Settings',
         properties([
           ...(nativeQueue ? nativeSettings : amqpSettings)(queue()),
-          ['Dead letters', target()],
+          ['Dead letters', deadLetterTarget(queue())],
           ['Topic', link(['topic', topic])],
         ]),
         nativeQueue ? button(editQueue(queue())) : quiet('Arguments are fixed. Change limits with a policy.'),

@@ -17,7 +17,7 @@ import { count, duration, microTime, plural, rate } from '../format.js';
 import { link } from '../router.js';
 import { html, when } from '../view.js';
 import { messagesTab } from './messages.js';
-import { queueSettingsTab } from './queue-settings.js';
+import { deadLetterTarget, queueSettingsTab } from './queue-settings.js';
 import { NO_COUNTS, heldAdvice, oldestMillis } from './queues.js';
 
 /** @import { Queue } from '../api/queues.js' */
@@ -98,7 +98,7 @@ const queueButtons = (queue) => [
   when(queue.settings.keyed, () => button(parkKey(queue.name))),
   button(rewindQueue(queue.name)),
   button(purgeQueue(queue.name)),
-  button(deleteQueue(queue.name)),
+  button(deleteQueue(queue)),
 ];
 
 /** @param {Queue} queue */
@@ -163,6 +163,7 @@ export function queuePage(name, signal) {
         (statuses.value ?? []).map((status) => simplified(status, current())),
         NEED_ATTENTION,
       )}
+      ${when(current().effective.deadLetterRoute?.problem, () => notice(deadLetterTarget(current()), 'warn'))}
       ${when(!statistics, () => notice(`The counts are unknown. ${NO_COUNTS}`, 'warn'))}
       ${when(Number(statistics?.heldMillis), () =>
         notice(`The queue holds back the retention or compaction of its topic. ${heldAdvice(required(statistics))}`, 'warn'),

@@ -1,0 +1,71 @@
+package io.millrace.broker.manage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.metadata.exchange.BindingEntry;
+import io.millrace.broker.metadata.exchange.ExchangeEntry;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.ClusterImage.Outcome;
+import io.millrace.broker.metadata.image.ExchangeChanges;
+import io.millrace.broker.name.Namespace;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class MetadataDiffTest {
+    private static ClusterImage after(Outcome outcome) {
+        return ((Outcome.Changed) outcome).image();
+    }
+
+    /** Returns an image with bindings from the auto-delete exchange "first" to the exchange "second". */
+    private static ClusterImage withBindings(int count) {
+        ClusterImage image = ClusterImage.EMPTY;
+        for (String name : List.of("first", "second")) {
+            image = after(ExchangeChanges.put(
+                    image,
+                    Namespace.DEFAULT,
+                    new ExchangeEntry(name, "direct", true, name.equals("first"), false, ByteString.EMPTY)));
+        }
+        for (int i = 0; i < count; i++) {
+            image = after(ExchangeChanges.bind(
+                    image,
+                    Namespace.DEFAULT,
+                    "first",
+                    new BindingEntry(BindingEntry.Target.exchange("second"), "k" + i, ByteString.EMPTY)));
+        }
+        return image;
+    }
+
+    private static List<String> deletion(Caller caller, int bindings) {
+        ClusterImage before = withBindings(bindings);
+        return MetadataDiff.describe(
+                caller, before, after(ExchangeChanges.remove(before, Namespace.DEFAULT, "second", false)), 0);
+    }
+
+    @Test
+    void namesWhatADeletionTakesWithIt() {
+        assertThat(deletion(Caller.BROKER, 1))
+                .containsExactly(
+                        "Deletes the auto-delete direct exchange first.",
+                        "Deletes the direct exchange second.",
+                        "Removes the binding from first to exchange second for the key 'k0'.");
+    }
+
+    @Test
+    void countsWhatTheCallerMayNotDescribe() {
+        assertThat(deletion(Caller.UNKNOWN, 1))
+                .containsExactly("Deletes 2 other exchanges.", "Removes 1 other binding.");
+    }
+
+    @Test
+    void countsTheRestOfALongList() {
+        assertThat(deletion(Caller.BROKER, 25)).hasSize(13).endsWith("Removes 15 other bindings.");
+    }
+
+    @Test
+    void equalImagesHaveNoDifference() {
+        assertThat(MetadataDiff.describe(Caller.BROKER, withBindings(2), withBindings(2), 0))
+                .isEmpty();
+    }
+}
