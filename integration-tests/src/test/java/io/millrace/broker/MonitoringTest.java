@@ -1,5 +1,13 @@
 package io.millrace.broker;
 
+import io.millrace.client.Replay;
+import io.millrace.client.Consumer;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.Millrace;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import io.millrace.v1.PublishResult;
+import io.millrace.v1.DescribeQueueRequest;
+import io.grpc.StatusRuntimeException;
 import static java.util.stream.Collectors.toMap;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -216,6 +224,53 @@ class MonitoringTest {
                         .contains("millrace_queue_pending_messages{queue=\"answers\"} 1.0"));
         // A sample reaches the history after the metrics.
         Awaitility.await().pollDelay(Duration.ZERO).untilAsserted(MonitoringTest::assertLagInHistory);
+    }
+
+    @Test
+    void partitionsHaveTheirLagAndTopicsTheirBytes() {
+        broker.createTopic("parcels", 2);
+        var unusedStored = broker.produce()
+                .publish(PublishRequest.newBuilder()
+                        .setTopic("parcels")
+                        .addRecords(PublishRecord.newBuilder()
+                                .setPartition(1)
+                                .setValue(ByteString.copyFrom(new byte[1000])))
+                        .build());
+        try (MillraceClient client = Millrace.connect("127.0.0.1:" + broker.port("grpc"));
+                Consumer consumer = client.newConsumer()) {
+            consumer.replay(Replay.of("parcels").group("couriers"));
+            assertThat(consumer.poll(PATIENCE)).hasSize(1);
+        }
+
+        Awaitility.await()
+                .atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(broker.metrics())
+                        .contains("partition_lag_records{group=\"couriers\",partition=\"0\",topic=\"parcels\"} 0.0")
+                        .contains("partition_lag_records{group=\"couriers\",partition=\"1\",topic=\"parcels\"} 1.0")
+                        .contains("millrace_topic_appended_bytes_total{topic=\"parcels\"} 1070.0")
+                        .contains("millrace_topic_read_bytes_total{topic=\"parcels\"} 1070.0"));
+    }
+
+    @Test
+    void countsFailedCallsAndFailedRecordsByMethod() {
+        PublishRecord.Builder record = PublishRecord.newBuilder().setValue(ByteString.copyFromUtf8("lost"));
+        assertThat(broker.produce()
+                        .publish(PublishRequest.newBuilder()
+                                .setTopic("letters")
+                                .addRecords(record.setPartition(7))
+                                .addRecords(record.setPartition(8))
+                                .build())
+                        .getResultsList())
+                .allMatch(PublishResult::hasError);
+        assertThatThrownBy(() -> QueueServiceGrpc.newBlockingStub(broker.channel())
+                        .describeQueue(
+                                DescribeQueueRequest.newBuilder().setQueue("absent").build()))
+                .isInstanceOf(StatusRuntimeException.class);
+
+        assertThat(broker.metrics())
+                .contains("errors_total{code=\"UNKNOWN_PARTITION\",method=\"millrace.v1.ProduceService/Publish\"} 2.0")
+                .contains("errors_total{code=\"UNKNOWN_QUEUE\",method=\"millrace.v1.QueueService/DescribeQueue\"} 1.0")
+                .contains("millrace_grpc_requests_total{method=\"millrace.v1.QueueService/DescribeQueue\"} 1.0");
     }
 
     private static void assertLagInHistory() {

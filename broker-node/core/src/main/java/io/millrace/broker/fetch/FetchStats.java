@@ -1,18 +1,33 @@
 package io.millrace.broker.fetch;
 
+import io.millrace.broker.ops.TopicBytes;
 import io.millrace.broker.ops.Metrics;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 
-/** The counters of fetch sessions and of reads from followers. Thread safe. */
+/** The counters of fetch sessions, of reads from followers, and of the bytes of each topic. Thread safe. */
 public final class FetchStats {
     final LongAdder sessions = new LongAdder();
     final LongAdder refused = new LongAdder();
     final LongAdder followerBytes = new LongAdder();
     final LongAdder redirects = new LongAdder();
 
+    private final TopicBytes readBytes = new TopicBytes();
     private final LongAdder incrementalKafka = new LongAdder();
     private final LongAdder incrementalGrpc = new LongAdder();
+
+    /** Returns the bytes that were read for clients. */
+    public TopicBytes readBytes() {
+        return readBytes;
+    }
+
+    void countRead(FetchResult result) {
+        for (FetchAnswer answer : result.answers()) {
+            if (answer instanceof FetchAnswer.Records records && records.batches().hasRemaining()) {
+                readBytes.add(records.status().id().topic(), records.batches().remaining());
+            }
+        }
+    }
 
     public void countIncrementalKafka() {
         incrementalKafka.increment();

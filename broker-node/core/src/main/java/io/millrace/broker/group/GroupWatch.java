@@ -33,8 +33,10 @@ public final class GroupWatch {
      * The lag of a group on a topic, over all partitions whose leaders answered.
      *
      * @param millis age of the oldest record that the group has not committed; 0: nothing is left to read
+     * @param byPartition the records, by partition number
      */
-    public record TopicLag(QualifiedName group, String topic, long records, long bytes, long millis) {}
+    public record TopicLag(
+            QualifiedName group, String topic, long records, long bytes, long millis, Map<Integer, Long> byPartition) {}
 
     private record Seat(QualifiedName group, String topic, int partition) {}
 
@@ -68,11 +70,15 @@ public final class GroupWatch {
     private void check(
             QualifiedName group, GroupInspector.Description seen, List<TopicLag> all, Map<Seat, Integer> idleNow) {
         Map<String, PositionStanding.Lag> byTopic = new HashMap<>();
+        Map<String, Map<Integer, Long>> byPartition = new HashMap<>();
         Explainer explainer = groups.explainer(seen);
         for (GroupPartition partition : seen.partitions()) {
             Explanation why = explainer.why(partition);
             if (partition.standing().fault() == null) {
                 byTopic.merge(partition.topic(), partition.standing().lag(), PositionStanding.Lag::and);
+                byPartition
+                        .computeIfAbsent(partition.topic(), any -> new HashMap<>())
+                        .put(partition.standing().partition().number(), partition.standing().lag().records());
             }
             // Kafka's clients do not report what they process, so an idle one may be working.
             boolean isStalled = why.reason() == Explanation.Reason.OWNER_IDLE
@@ -87,7 +93,7 @@ public final class GroupWatch {
                 found(seat, idleNow.getOrDefault(seat, 0), why.message());
             }
         }
-        byTopic.forEach((topic, lag) -> all.add(new TopicLag(group, topic, lag.records(), lag.bytes(), lag.millis())));
+        byTopic.forEach((topic, lag) -> all.add(new TopicLag(group, topic, lag.records(), lag.bytes(), lag.millis(), byPartition.getOrDefault(topic, Map.of()))));
     }
 
     /**

@@ -1,5 +1,7 @@
 package io.millrace.broker.produce;
 
+import java.util.function.Consumer;
+import io.millrace.broker.ops.TopicBytes;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.cluster.FullDisks;
 import io.millrace.broker.metadata.image.Formats.Capability;
@@ -65,7 +67,8 @@ public record Appends(
         SchemaValidation schemas,
         InstantSource wallClock,
         LongSupplier nanos,
-        LongConsumer appended) {
+        LongConsumer appended,
+        TopicBytes appendedBytes) {
     /**
      * The uncompressed size that a topic with deduplication by id always allows. The shard's writer stores a batch
      * uncompressed if it removes a message from it.
@@ -246,7 +249,10 @@ public record Appends(
             requireSpace(place.shard().id(), place.resource(), batch.remaining());
             var unused = BatchValidator.verify(batch, batch.position());
             NewBatch copy = measured(new NewBatch(place.id(), batch, expectedEnd).mirrored(version), timestamps);
-            return named(place.shard().append(copy, deadlineNanos), List.of(place));
+            int bytes = batch.remaining();
+            return named(
+                    place.shard().append(copy, deadlineNanos).thenApply(stored -> counted(place, bytes, stored)),
+                    List.of(place));
         } catch (FaultException | InvalidBatchException e) {
             return CompletableFuture.failedFuture(refusal(e, new Received(place, batch, expectedEnd)));
         }
@@ -268,7 +274,12 @@ public record Appends(
         long begun = nanos.getAsLong();
         Place place = received.place();
         int bytes = received.batch().remaining();
-        Runnable recorded = event == null ? () -> {} : () -> event.ended(place, bytes);
+        Consumer<Appended> recorded = stored -> {
+            counted(place, bytes, stored);
+            if (event != null) {
+                event.ended(place, bytes);
+            }
+        };
         return checked -> {
             CompletableFuture<Appended> written =
                     withTime(checked.header(), place.shard().append(checked, deadlineNanos));
@@ -297,16 +308,29 @@ public record Appends(
                 .thenCompose(done -> {
                     List<NewBatch> checked =
                             checks.stream().map(CompletableFuture::join).toList();
-                    return named(timed(begun, shard.writeJointly(checked, moves, deadlineNanos), () -> {}), places);
+                    int[] bytes = checked.stream().mapToInt(one -> one.bytes().remaining()).toArray();
+                    Consumer<List<Appended>> recorded = stored -> {
+                        for (int i = 0; i < bytes.length; i++) {
+                            counted(batches.get(i).place(), bytes[i], stored.get(i));
+                        }
+                    };
+                    return named(timed(begun, shard.writeJointly(checked, moves, deadlineNanos), recorded), places);
                 });
     }
 
-    private <T> CompletableFuture<T> timed(long begunNanos, CompletableFuture<T> written, Runnable onWritten) {
+    private <T> CompletableFuture<T> timed(long begunNanos, CompletableFuture<T> written, Consumer<T> onWritten) {
         return written.thenApply(result -> {
             appended.accept(nanos.getAsLong() - begunNanos);
-            onWritten.run();
+            onWritten.accept(result);
             return result;
         });
+    }
+
+    private Appended counted(Place place, int bytes, Appended stored) {
+        if (!stored.duplicate()) {
+            appendedBytes.add(place.id().topic(), bytes);
+        }
+        return stored;
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.millrace.broker.metrics;
 
+import java.util.ArrayList;
 import io.millrace.broker.group.GroupWatch;
 import io.millrace.broker.group.GroupWatch.TopicLag;
 import io.millrace.broker.metadata.topic.TopicSizes;
@@ -53,6 +54,7 @@ public final class Sampler {
     private final LongSupplier nanos;
 
     private final Consumer<List<Labelled>> lagRecords;
+    private final Consumer<List<Labelled>> partitionLagRecords;
     private final Consumer<List<Labelled>> lagBytes;
     private final Consumer<List<Labelled>> lagSeconds;
     private final Consumer<List<Labelled>> topicRecords;
@@ -91,6 +93,8 @@ public final class Sampler {
         this.restUntilNanos = lastNanos;
         lagRecords = metrics.gauges(
                 "millrace.group.lag.records", "Consumer lag in records: records that the group has not committed yet");
+        partitionLagRecords =
+                metrics.gauges("millrace.group.partition.lag.records", "Consumer lag in records, by partition");
         lagBytes = metrics.gauges(
                 "millrace.group.lag.bytes",
                 "Consumer lag in bytes, estimated from the average record size of each partition");
@@ -164,6 +168,7 @@ public final class Sampler {
     private void tell() {
         List<TopicLag> behind = largest(lags, TopicLag::records);
         lagRecords.accept(ofGroups(behind, TopicLag::records));
+        partitionLagRecords.accept(ofPartitions(lags));
         lagBytes.accept(ofGroups(behind, TopicLag::bytes));
         lagSeconds.accept(ofGroups(behind, lag -> lag.millis() / 1e3));
         List<TopicSizes.Size> large = largest(topicSizes, TopicSizes.Size::bytes);
@@ -176,7 +181,7 @@ public final class Sampler {
         queueHeld.accept(ofQueues(largest(queueSizes, QueueSizes.Size::heldMillis), size -> size.heldMillis() / 1e3));
     }
 
-    private static <T> List<T> largest(List<T> all, ToDoubleFunction<T> size) {
+    static <T> List<T> largest(List<T> all, ToDoubleFunction<T> size) {
         return all.stream()
                 .sorted(Comparator.comparingDouble(size).reversed())
                 .limit(MAX_OF_A_KIND)
@@ -189,6 +194,22 @@ public final class Sampler {
                         one.group().namespace(),
                         Map.of("group", one.group().name(), "topic", one.topic()),
                         value.applyAsDouble(one)))
+                .toList();
+    }
+
+    private static List<Labelled> ofPartitions(List<TopicLag> all) {
+        record PartitionLag(TopicLag of, int partition, long records) {}
+        List<PartitionLag> partitions = new ArrayList<>();
+        all.forEach(lag -> lag.byPartition()
+                .forEach((partition, records) -> partitions.add(new PartitionLag(lag, partition, records))));
+        return largest(partitions, PartitionLag::records).stream()
+                .map(one -> Labelled.in(
+                        one.of().group().namespace(),
+                        Map.of(
+                                "group", one.of().group().name(),
+                                "topic", one.of().topic(),
+                                "partition", Integer.toString(one.partition())),
+                        (double) one.records()))
                 .toList();
     }
 

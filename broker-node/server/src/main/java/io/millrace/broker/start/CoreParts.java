@@ -1,5 +1,6 @@
 package io.millrace.broker.start;
 
+import io.millrace.broker.ops.TopicBytes;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.HeapPressure;
 import io.millrace.broker.admission.OldGeneration;
@@ -176,7 +177,8 @@ public record CoreParts(
                 new SchemaValidation(nanos),
                 environment.time(),
                 nanos,
-                metrics.times("millrace.produce", "Time from the arrival of a batch to its acknowledgement"));
+                metrics.times("millrace.produce", "Time from the arrival of a batch to its acknowledgement"),
+                new TopicBytes());
         PlainRecords plain = new PlainRecords(partitions, topics, appends, environment.time(), nanos);
         QueueAdmin queues = new QueueAdmin(shared, partitions, toShards, environment.random(), nanos);
         Groups groups = new Groups(partitions, toShards, environment.random());

@@ -1,5 +1,6 @@
 package io.millrace.broker.start;
 
+import io.millrace.broker.metrics.TopicTraffic;
 import io.millrace.amqp.AmqpListener;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
@@ -219,6 +220,7 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
         host.metrics().disk(host.config().dataDirectory());
         PeriodicTasks tasks = host.newTasks("metric tasks");
         new ReplicaMetrics(host.metrics(), own, host.view()::image).start(tasks);
+        new TopicTraffic(host.metrics(), core).start(tasks);
         new Sampler(
                         groups,
                         new TopicSizes(core.partitions()),

@@ -34,7 +34,7 @@ public final class WorkStreams {
     public WorkStreams(int broker, Partitions partitions, QueueDispatch dispatch, RecordLoader loader) {
         this.queues = new QueueCore(new QueueAdmin(null, partitions, null, null, null), null, dispatch, null, loader);
         this.leaders = new QueueLeaders(partitions);
-        this.errors = new Errors(broker);
+        this.errors = new Errors(broker, (method, code) -> {});
         InstantSource clock = InstantSource.fixed(Instant.EPOCH);
         ClientSockets none = new ClientSockets(broker, new Refusals(broker, clock), clock, () -> 0);
         this.gate = new Gate(errors, broker, new CallSockets(none, headers -> false, true));

@@ -1,5 +1,6 @@
 package io.millrace.broker.reassign.model;
 
+import io.millrace.broker.ops.TopicBytes;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.cluster.FullDisks;
 import io.millrace.broker.cluster.LeaderTable;
@@ -80,7 +81,7 @@ public final class SteppedBroker {
         Admission admission = new Admission(1 << 30, 1 << 30, Duration.ofMinutes(1));
         DiskSpace space = new DiskSpace(() -> 1L << 40, 0, member.id(), node);
         Appends appends =
-                new Appends(partitions, null, null, space, new FullDisks(node), null, null, time, node, nanos -> {});
+                new Appends(partitions, null, null, space, new FullDisks(node), null, null, time, node, nanos -> {}, new TopicBytes());
         var services = new Reassignments.Services(
                 member.metadata(),
                 node.router(),

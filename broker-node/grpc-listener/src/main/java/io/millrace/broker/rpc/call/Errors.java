@@ -1,5 +1,7 @@
 package io.millrace.broker.rpc.call;
 
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.grpc.MethodDescriptor;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -26,20 +28,27 @@ public final class Errors {
     private static final Logger LOG = LoggerFactory.getLogger(Errors.class);
 
     private final FaultCodec codec;
+    private final PartListener parts;
     private final boolean namesLeaders;
 
-    public Errors(int brokerId) {
-        this(new FaultCodec(brokerId), true);
+    /** Is notified of each part of a request that fails while its call succeeds. Must not block. */
+    public interface PartListener {
+        void failed(MethodDescriptor<?, ?> method, ErrorCode code);
     }
 
-    private Errors(FaultCodec codec, boolean namesLeaders) {
+    public Errors(int brokerId, PartListener parts) {
+        this(new FaultCodec(brokerId), parts, true);
+    }
+
+    private Errors(FaultCodec codec, PartListener parts, boolean namesLeaders) {
         this.codec = codec;
+        this.parts = parts;
         this.namesLeaders = namesLeaders;
     }
 
     /** Returns a translator without leaders' addresses, for clients that cannot reach other brokers. */
     public Errors withoutLeaders() {
-        return new Errors(codec, false);
+        return new Errors(codec, parts, false);
     }
 
     public ErrorDetail detail(Fault fault) {
@@ -47,11 +56,29 @@ public final class Errors {
         return namesLeaders ? detail : detail.toBuilder().clearLeader().build();
     }
 
-    /** Translates the failure of a part's future. */
-    public ErrorDetail detail(Throwable failure, String resource) {
+    /** Translates and counts the fault of a part of a request. */
+    public ErrorDetail ofPart(MethodDescriptor<?, ?> method, Fault fault) {
+        parts.failed(method, fault.code());
+        return detail(fault);
+    }
+
+    /** Translates and counts the failure of a part's future. */
+    public ErrorDetail ofPart(MethodDescriptor<?, ?> method, Throwable failure, String resource) {
         Fault fault = Waiting.faultOf(failure, resource);
         logIfOurs(fault, failure);
-        return detail(fault);
+        return ofPart(method, fault);
+    }
+
+    /** Returns the name of the error code with which a call ends, or that of gRPC's status if it has none. */
+    static String codeName(Status status, Metadata trailers) {
+        byte[] detail = trailers.get(DETAIL_KEY);
+        try {
+            return detail == null
+                    ? status.getCode().name()
+                    : FaultCodec.decode(ErrorDetail.parseFrom(detail)).code().name();
+        } catch (InvalidProtocolBufferException e) {
+            return status.getCode().name();
+        }
     }
 
     /** Shortens the texts of a fault, since some of them repeat data of the client. */

@@ -105,7 +105,7 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
                     .build();
         }
         return ClaimResult.newBuilder()
-                .setError(errors.detail(((Positions.Answer.Failed<ShardCommand.PositionClaimed>) answer).fault()))
+                .setError(errors.ofPart(PositionServiceGrpc.getClaimMethod(), ((Positions.Answer.Failed<ShardCommand.PositionClaimed>) answer).fault()))
                 .setPosition(-1)
                 .build();
     }
@@ -135,7 +135,7 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
                 .forEach(answer -> {
                     CommitResult.Builder result = CommitResult.newBuilder();
                     if (answer instanceof Positions.Answer.Failed<ShardCommand.PositionCommitted> failed) {
-                        result.setError(errors.detail(failed.fault()));
+                        result.setError(errors.ofPart(PositionServiceGrpc.getCommitMethod(), failed.fault()));
                     }
                     response.addResults(result);
                 });

@@ -145,7 +145,7 @@ public record Publishing(
             if (one.fault() == null) {
                 result.setOffset(one.offset());
             } else {
-                result.setOffset(-1).setError(errors.detail(one.fault()));
+                result.setOffset(-1).setError(errors.ofPart(ProduceServiceGrpc.getPublishMethod(), one.fault()));
             }
             response.addResults(result);
         }

@@ -1,5 +1,6 @@
 package io.millrace.broker.rpc.queue;
 
+import io.millrace.v1.QueueServiceGrpc;
 import com.google.protobuf.UnsafeByteOperations;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.QueueEntry;
@@ -209,7 +210,7 @@ public final class QueueWire {
         SettleResult.Builder wire = SettleResult.newBuilder().setAlready(settled.already());
         Fault fault = settled.fault();
         if (fault != null) {
-            wire.setError(errors.detail(fault));
+            wire.setError(errors.ofPart(QueueServiceGrpc.getWorkMethod(), fault));
         }
         QueueRecord record = settled.record();
         if (record != null) {
