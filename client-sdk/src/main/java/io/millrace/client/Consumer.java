@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -35,6 +36,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.ToIntBiFunction;
 import java.util.function.ToIntFunction;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
@@ -42,7 +44,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads records from partitions, either standalone or as part of a group. Not thread safe, except for {@link #wakeup}.
+ * Reads records from partitions, either standalone or as part of a group. Not thread safe, except for {@link #wakeup} and {@link #knownLag}.
  * Records are prefetched up to a size limit.
  *
  * <p>Reading starts at the log start unless a seek, a replay or a group sets another position. The consumer never skips records:
@@ -54,13 +56,15 @@ public final class Consumer implements AutoCloseable {
     private static final long LAG_WITH_GAP = 100_000_000;
 
     final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
+    final long requestNanos;
     private final ClusterView cluster;
     private final ConsumerConfig config;
     private final Positions positions;
     private final Members members;
     private final Admin admin;
+    private final Groups groups;
+    private final Interceptors interceptors;
     private final FetchSession session;
-    private final long requestNanos;
     private final ByteString claimant;
     private final AtomicBoolean wokenUp = new AtomicBoolean();
     private final SortedSet<TopicPartition> assigned = new TreeSet<>();
@@ -85,6 +89,8 @@ public final class Consumer implements AutoCloseable {
             Positions positions,
             Members members,
             Admin admin,
+            Groups groups,
+            Interceptors interceptors,
             RandomGenerator random,
             Duration requestTimeout,
             Backoff backoff) {
@@ -93,6 +99,8 @@ public final class Consumer implements AutoCloseable {
         this.positions = positions;
         this.members = members;
         this.admin = admin;
+        this.groups = groups;
+        this.interceptors = interceptors;
         this.requestNanos = requestTimeout.toNanos();
         this.claimant = Positions.newMember(random);
         this.session = new FetchSession(cluster, settings(config, backoff), System::nanoTime, random);
@@ -131,6 +139,7 @@ public final class Consumer implements AutoCloseable {
         assigned.retainAll(replayer == null ? wanted : Set.of());
         replayer = null;
         session.retain(ids(assigned));
+        session.mergeByTime(false);
         wanted.forEach(this::add);
     }
 
@@ -170,7 +179,7 @@ public final class Consumer implements AutoCloseable {
      * If records of the range have expired or were truncated, a poll throws {@link OffsetOutOfRangeException}.
      *
      * @throws InvalidRequestException if the topic does not exist, a bookmark belongs to another topic or to a deleted one
-     *     with this name, or the end is before the start
+     *     with this name, or the end is before the start; or if other readers use the group of {@link Replay#reportAs}
      * @throws OffsetOutOfRangeException if the end is beyond the log end
      */
     public void replay(Replay replay) {
@@ -180,7 +189,7 @@ public final class Consumer implements AutoCloseable {
             planner.check(replay.from, replay.to);
             assign(List.of());
             group = replay.group;
-            replayer = new Replayer(replay, planner, this, session, cluster, positions, claimant);
+            replayer = new Replayer(replay, planner, this, session, cluster, positions, groups, claimant);
         } catch (FaultException e) {
             throw Failures.of(e);
         }
@@ -363,6 +372,13 @@ public final class Consumer implements AutoCloseable {
         return session.position(id(partition));
     }
 
+    /** As {@link #readTo(TopicPartition)}, for all partitions. */
+    Map<TopicPartition, Long> readTo() {
+        Map<TopicPartition, Long> offsets = new HashMap<>();
+        assigned.forEach(each -> offsets.put(each, readTo(each)));
+        return offsets;
+    }
+
     /**
      * Returns the next records, in offset order within each partition. Blocks until records are available, the timeout
      * expires or {@link #wakeup} is called. While brokers are unreachable, the consumer retries and returns no records;
@@ -385,13 +401,29 @@ public final class Consumer implements AutoCloseable {
         }
         long nanos = Waits.nanos(timeout);
         int max = Math.min(maxRecords, config.maxPollRecords());
+        return interceptors.aroundPoll(() -> next(nanos, max), Consumer::countByTopic);
+    }
+
+    private List<ConsumerRecord> next(long timeoutNanos, int maxRecords) {
         PollingMember present = member;
         if (present != null) {
-            return present.poll(nanos, max);
+            return present.poll(timeoutNanos, maxRecords);
         }
         return replayer == null
-                ? read(nanos, max)
-                : collect(sink -> requireReplay().poll(nanos, max, sink));
+                ? read(timeoutNanos, maxRecords)
+                : collect((sink, records) -> requireReplay().poll(timeoutNanos, maxRecords, sink, records::add));
+    }
+
+    private static Map<String, Integer> countByTopic(List<ConsumerRecord> records) {
+        Map<String, Integer> counts = new HashMap<>();
+        for (int from = 0, to = 0; from < records.size(); from = to) {
+            String topic = records.get(from).topic();
+            while (to < records.size() && records.get(to).topic().equals(topic)) {
+                to++;
+            }
+            counts.merge(topic, to - from, Integer::sum);
+        }
+        return counts;
     }
 
     /**
@@ -401,12 +433,19 @@ public final class Consumer implements AutoCloseable {
      * @return the number of records
      */
     public int pollViews(Duration timeout, java.util.function.Consumer<RecordView> handler) {
+        Replayer replay = requireReplay();
+        return interceptors.aroundPoll(
+                () -> pollViews(replay, Waits.nanos(timeout), handler),
+                count -> count == 0 ? Map.of() : Map.of(replay.topic(), count));
+    }
+
+    private int pollViews(Replayer replay, long timeoutNanos, java.util.function.Consumer<RecordView> handler) {
         try {
-            return requireReplay()
-                    .poll(
-                            Waits.nanos(timeout),
-                            config.maxPollRecords(),
-                            (id, record, epoch) -> new RecordView(id, record, epoch).passTo(handler));
+            return replay.poll(
+                    timeoutNanos,
+                    config.maxPollRecords(),
+                    (id, record, epoch) -> new RecordView(id, record, epoch).passTo(handler),
+                    copied -> new RecordView(copied).passTo(handler));
         } catch (RecordView.HandlerException e) {
             throw e.thrown;
         } catch (FaultException e) {
@@ -423,19 +462,21 @@ public final class Consumer implements AutoCloseable {
 
     /** Returns the next records, without the work of a group member. */
     List<ConsumerRecord> read(long timeoutNanos, int maxRecords) {
-        return collect(sink -> session.poll(maxRecords, timeoutNanos, sink));
+        return collect((sink, records) -> session.poll(maxRecords, timeoutNanos, sink));
     }
 
     /** Returns the next records of one partition, at most as many as its demand. */
     List<ConsumerRecord> readPartition(long timeoutNanos, ToIntFunction<TopicPartition> demand) {
-        return collect(sink -> session.pollPartition(
+        return collect((sink, records) -> session.pollPartition(
                 id -> demand.applyAsInt(new TopicPartition(id.topic(), id.partition())), timeoutNanos, sink));
     }
 
-    private static List<ConsumerRecord> collect(ToIntFunction<RecordSink> poll) {
+    /** @param poll passes each record to the sink, or adds it to the list itself */
+    private static List<ConsumerRecord> collect(ToIntBiFunction<RecordSink, List<ConsumerRecord>> poll) {
         List<ConsumerRecord> records = new ArrayList<>();
         try {
-            var unused = poll.applyAsInt((id, record, epoch) -> records.add(new RecordView(id, record, epoch).copy()));
+            var unused = poll.applyAsInt(
+                    (id, record, epoch) -> records.add(new RecordView(id, record, epoch).copy()), records);
         } catch (FaultException e) {
             throw Failures.of(e);
         }
@@ -541,6 +582,14 @@ public final class Consumer implements AutoCloseable {
         return lag;
     }
 
+    /**
+     * Returns the sum of the offsets between the positions and the log ends that the last responses have shown. Unlike
+     * {@link #lag}, it does not block, any thread may call it, and it counts skipped offsets.
+     */
+    public long knownLag() {
+        return session.knownLag();
+    }
+
     private long skippedAhead(TopicPartition partition) {
         OffsetQuery query = OffsetQuery.newBuilder()
                 .setPoint(Wire.startPoint(StartAt.offset(session.position(id(partition)))))
@@ -581,10 +630,17 @@ public final class Consumer implements AutoCloseable {
         return failure == null ? null : Failures.of(failure, null);
     }
 
-    /** Turns off the automatic commits of {@link #join}, so that only {@link #commit} commits. Call it before joining. */
+    /**
+     * Turns off the automatic commits of {@link #join} and the automatic reports of {@link Replay#reportAs}, so that only
+     * {@link #commit} commits. Call it before joining, or before the replay.
+     */
     public void commitManually() {
         requireNoMember("commitManually");
         commitsManually = true;
+    }
+
+    boolean commitsManually() {
+        return commitsManually;
     }
 
     /** Sets the listener for the assignments of {@link #join}. Call it before joining. */
@@ -628,6 +684,9 @@ public final class Consumer implements AutoCloseable {
 
     private void leave() {
         session.requireNoDelivery();
+        if (replayer != null) {
+            Waits.despiteInterrupt(replayer::reportProcessed);
+        }
         PollingMember present = member;
         if (present != null) {
             present.requireNoCallback();
@@ -644,8 +703,14 @@ public final class Consumer implements AutoCloseable {
      * is fsynced on a majority of replicas. A committed offset never decreases: after {@link #commitManually}, a partition
      * whose position is below it is omitted, and otherwise the commit fails. In a listener that {@link #close} calls, it omits
      * the records of the last poll, because an exception may have kept them from being processed.
+     *
+     * <p>In a replay with {@link Replay#reportAs}, it reports the position, even if that is lower than before.
      */
     public void commit() {
+        if (replayer != null && replayer.reports()) {
+            replayer.report(readTo());
+            return;
+        }
         Map<TopicPartition, Positions.Commit> commits = new LinkedHashMap<>();
         ownerEpochs.forEach((partition, epoch) -> commits.put(
                 partition,
@@ -665,8 +730,13 @@ public final class Consumer implements AutoCloseable {
         positions.commit(requireGroup(), commits, this::committed);
     }
 
-    /** Commits the given offsets, each the next offset to read. The partitions must be claimed. */
+    /** Commits the given offsets, each the next offset to read. The partitions must be claimed, or be reported by the replay. */
     public void commit(Map<TopicPartition, Long> next) {
+        if (replayer != null && replayer.reports()) {
+            next.keySet().forEach(this::requireAssigned);
+            replayer.report(next);
+            return;
+        }
         String ofGroup = requireGroup();
         Map<TopicPartition, Positions.Commit> commits = new LinkedHashMap<>();
         next.forEach(

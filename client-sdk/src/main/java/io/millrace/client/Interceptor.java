@@ -1,10 +1,11 @@
 package io.millrace.client;
 
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Intercepts every record that a client sends or that its {@linkplain Subscription subscriptions} handle, for tracing,
- * metrics or validation. Pass interceptors to {@link Millrace#connect(ClientConfig, Interceptor...)}, outermost first.
+ * Intercepts every record that a client sends or that its {@linkplain Subscription subscriptions} handle, and every poll, for
+ * tracing, metrics or validation. Pass interceptors to {@link Millrace#connect(ClientConfig, Interceptor...)}, outermost first.
  * Implementations must be thread safe.
  */
 public interface Interceptor {
@@ -22,7 +23,19 @@ public interface Interceptor {
      */
     default void onSent(ProducerRecord record, long nanos, @Nullable MillraceException error) {}
 
-    /** Wraps the handling of a record. Must call {@code next} exactly once and propagate its exceptions. */
+    /**
+     * Called on the consumer's thread after each {@link Consumer#poll} and {@link Consumer#pollViews}.
+     *
+     * @param records the number of records of each topic that has some
+     * @param nanos the duration of the poll, including its wait, in nanoseconds
+     * @param error what the poll throws, or null
+     */
+    default void onPoll(Map<String, Integer> records, long nanos, @Nullable MillraceException error) {}
+
+    /**
+     * Wraps the handling of a record by a subscription, or by the result of {@link MillraceClient#intercepted}. Must call
+     * {@code next} exactly once and propagate its exceptions.
+     */
     default void onHandle(ConsumerRecord record, RecordHandler next) throws Exception {
         next.handle(record);
     }

@@ -1,7 +1,10 @@
 package io.millrace.client;
 
 import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,6 +49,34 @@ final class Interceptors {
                 all.get(i).onSent(record, took, error);
             } catch (Throwable e) {
                 LOG.error("Error in an interceptor after a send to topic {}", record.topic(), e);
+            }
+        }
+    }
+
+    /** Runs a poll, and then calls the interceptors, the last one first. */
+    <T> T aroundPoll(Supplier<T> poll, Function<T, Map<String, Integer>> countByTopic) {
+        if (all.isEmpty()) {
+            return poll.get();
+        }
+        long begin = nanos.getAsLong();
+        T result;
+        try {
+            result = poll.get();
+        } catch (MillraceException e) {
+            onPoll(Map.of(), nanos.getAsLong() - begin, e);
+            throw e;
+        }
+        onPoll(Map.copyOf(countByTopic.apply(result)), nanos.getAsLong() - begin, null);
+        return result;
+    }
+
+    /** The position is already after the records, so they would be lost if the poll threw an interceptor's exception. */
+    private void onPoll(Map<String, Integer> records, long took, @Nullable MillraceException error) {
+        for (int i = all.size() - 1; i >= 0; i--) {
+            try {
+                all.get(i).onPoll(records, took, error);
+            } catch (Throwable e) {
+                LOG.error("Error in an interceptor after a poll", e);
             }
         }
     }

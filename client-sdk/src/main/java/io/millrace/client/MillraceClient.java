@@ -190,7 +190,16 @@ public final class MillraceClient extends AdminApis implements AutoCloseable {
     /** Returns a consumer that the caller must close; {@link #close} does not close it. */
     Consumer reader(ConsumerConfig settings) {
         return new Consumer(
-                cluster, settings, positions, members, admin, random, config.requestTimeout(), cluster.backoff());
+                cluster,
+                settings,
+                positions,
+                members,
+                admin,
+                groups,
+                interceptors,
+                random,
+                config.requestTimeout(),
+                cluster.backoff());
     }
 
     /**
@@ -207,6 +216,14 @@ public final class MillraceClient extends AdminApis implements AutoCloseable {
         List<String> topics = new ArrayList<>(List.of(more));
         topics.add(0, topic);
         return new SubscriptionBuilder(this, topics);
+    }
+
+    /**
+     * Returns a handler that calls this one inside the {@link Interceptor}s, as a subscription does. Pass it the records of a
+     * poll, so that each is processed in the trace of its producer, and is timed.
+     */
+    public RecordHandler intercepted(RecordHandler handler) {
+        return interceptors.around(handler);
     }
 
     /** Starts building a search for records of a topic. */

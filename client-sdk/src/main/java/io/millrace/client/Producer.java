@@ -121,6 +121,16 @@ public final class Producer implements AutoCloseable {
         take(sent, interceptors.around(sent, callback));
     }
 
+    /** Returns how much of {@link ProducerConfig#bufferBytes()} is in use for records that are not acknowledged yet. */
+    public long bufferedBytes() {
+        return sender.bufferedBytes();
+    }
+
+    /** Returns how often this producer has sent a batch again. */
+    public long retries() {
+        return sender.retries();
+    }
+
     /** Returns a view of this producer that sends typed keys and values to one topic. */
     public <K, V> TypedProducer<K, V> to(String topic, Codec<K> keys, Codec<V> values) {
         return new TypedProducer<>(this, topic, keys, values);

@@ -1,5 +1,6 @@
 package io.millrace.client;
 
+import io.millrace.client.consume.CopiedRecord;
 import io.millrace.error.FaultException;
 import io.millrace.member.PartitionId;
 import io.millrace.record.BatchReader;
@@ -17,9 +18,13 @@ import org.jspecify.annotations.Nullable;
  * record, {@link #copy} it.
  */
 public final class RecordView {
-    private final PartitionId id;
+    private final String topic;
+    private final int partition;
     private final int leaderEpoch;
     private @Nullable BatchReader record;
+
+    /** Replaces the reader in a replay in time order, which has copied its records. */
+    private @Nullable ConsumerRecord copied;
 
     /** The defect that a method of this view has found in the record. */
     private @Nullable InvalidBatchException defect;
@@ -37,9 +42,29 @@ public final class RecordView {
     }
 
     RecordView(PartitionId id, BatchReader record, int leaderEpoch) {
-        this.id = id;
+        this.topic = id.topic();
+        this.partition = id.partition();
         this.record = record;
         this.leaderEpoch = leaderEpoch;
+    }
+
+    RecordView(ConsumerRecord copied) {
+        this.topic = copied.topic();
+        this.partition = copied.partition();
+        this.copied = copied;
+        this.leaderEpoch = copied.leaderEpoch();
+    }
+
+    static ConsumerRecord record(CopiedRecord copy) {
+        return new ConsumerRecord(
+                copy.id().topic(),
+                copy.id().partition(),
+                copy.offset(),
+                copy.timestamp(),
+                copy.key(),
+                copy.value(),
+                converted(copy.headers()),
+                copy.leaderEpoch());
     }
 
     void passTo(java.util.function.Consumer<RecordView> handler) {
@@ -49,6 +74,7 @@ public final class RecordView {
             throw e.equals(defect) ? e : new HandlerException(e);
         } finally {
             record = null;
+            copied = null;
         }
     }
 
@@ -71,30 +97,45 @@ public final class RecordView {
     }
 
     public int partition() {
-        return id.partition();
+        return partition;
     }
 
     public long offset() {
-        return record().offset();
+        return copied != null ? copied.offset() : record().offset();
     }
 
     public long timestampMillis() {
-        return record().timestamp();
+        return copied != null ? copied.timestampMillis() : record().timestamp();
     }
 
     /** Returns a new read-only buffer of the key, or null if there is none. */
     public @Nullable ByteBuffer key() {
-        return this.<@Nullable ByteBuffer>decode(BatchReader::keyView);
+        return copied != null ? view(copied.key()) : this.<@Nullable ByteBuffer>decode(BatchReader::keyView);
     }
 
     /** Returns a new read-only buffer of the value, or null if there is none. */
     public @Nullable ByteBuffer value() {
-        return this.<@Nullable ByteBuffer>decode(BatchReader::valueView);
+        return copied != null ? view(copied.value()) : this.<@Nullable ByteBuffer>decode(BatchReader::valueView);
+    }
+
+    private static @Nullable ByteBuffer view(byte @Nullable [] bytes) {
+        return bytes == null ? null : ByteBuffer.wrap(bytes).asReadOnlyBuffer();
     }
 
     /** Returns copies of the headers. */
     public List<Header> headers() {
-        List<RecordHeader> headers = decode(BatchReader::headers);
+        return copied != null
+                ? copied.headers().stream()
+                        .map(each -> new Header(each.key(), cloned(each.value())))
+                        .toList()
+                : converted(decode(BatchReader::headers));
+    }
+
+    private static byte @Nullable [] cloned(byte @Nullable [] bytes) {
+        return bytes == null ? null : bytes.clone();
+    }
+
+    private static List<Header> converted(List<RecordHeader> headers) {
         if (headers.isEmpty()) {
             return List.of();
         }
@@ -105,7 +146,19 @@ public final class RecordView {
 
     /** Returns the record with arrays that the caller owns. */
     public ConsumerRecord copy() {
+        if (copied != null) {
+            // If the handler throws, the next poll passes the same arrays again.
+            return new ConsumerRecord(
+                    topic,
+                    partition,
+                    offset(),
+                    timestampMillis(),
+                    cloned(copied.key()),
+                    cloned(copied.value()),
+                    headers(),
+                    leaderEpoch);
+        }
         return decode(at -> new ConsumerRecord(
-                id.topic(), id.partition(), at.offset(), at.timestamp(), at.key(), at.value(), headers(), leaderEpoch));
+                topic, partition, at.offset(), at.timestamp(), at.key(), at.value(), headers(), leaderEpoch));
     }
 }

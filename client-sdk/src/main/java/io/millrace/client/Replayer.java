@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,8 +28,10 @@ import org.slf4j.LoggerFactory;
 final class Replayer {
     private static final Logger LOG = LoggerFactory.getLogger(Replayer.class);
 
-    /** The interval of checks for added partitions, and the timeout of their claim. */
+    /** The interval of checks for added partitions, and the timeout of their claim and of an automatic report. */
     private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final Replay replay;
     private final Consumer consumer;
@@ -39,7 +42,14 @@ final class Replayer {
     private final ByteString topicId;
     private final AddedPartitions added;
     private final Bookmark end;
+    private final @Nullable ReplayReport report;
     private List<String> warnings;
+
+    /** The positions at the start of the last poll, unless they were reported since. */
+    private Map<TopicPartition, Long> unreported = Map.of();
+
+    private boolean wasReportRefused;
+    private long nextReportNanos;
     private long nextCheckNanos;
     private boolean hasPolled;
 
@@ -51,6 +61,7 @@ final class Replayer {
             FetchSession session,
             ClusterView cluster,
             Positions positions,
+            Groups groups,
             ByteString claimant) {
         this.replay = replay;
         this.consumer = consumer;
@@ -73,6 +84,19 @@ final class Replayer {
                 numbers,
                 start(replay.from, numbers, claims),
                 replay.follows ? null : Objects.requireNonNullElse(replay.to, Bound.END));
+        this.report = replay.reportName == null
+                ? null
+                : new ReplayReport(replay.reportName, replay.topic, positions, groups, claimant);
+        if (report != null) {
+            report.begin(
+                    plan.spans().stream()
+                            .collect(Collectors.toMap(
+                                    span -> new TopicPartition(replay.topic, span.partition()),
+                                    span -> span.from().getNext())),
+                    consumer.requestNanos);
+        }
+        this.nextReportNanos = cluster.nanos() + REPORT_NANOS;
+        session.mergeByTime(replay.isInTimeOrder);
         for (Span span : plan.spans()) {
             TopicPartition partition = new TopicPartition(replay.topic, span.partition());
             consumer.add(partition, topicId, span, claims.get(partition));
@@ -114,8 +138,15 @@ final class Replayer {
         return from;
     }
 
-    /** Stops waiting when the replay catches up, because its last offsets may have no records. */
-    int poll(long timeoutNanos, int maxRecords, RecordSink sink) {
+    /**
+     * Stops waiting when the replay catches up, because its last offsets may have no records.
+     *
+     * @param copies receives the records instead of the sink if they are merged by time
+     */
+    int poll(long timeoutNanos, int maxRecords, RecordSink sink, java.util.function.Consumer<ConsumerRecord> copies) {
+        if (report != null && !wasReportRefused && !consumer.commitsManually()) {
+            unreported = consumer.readTo();
+        }
         boolean awaitsEnd = !session.distance().isCaughtUp() || !(hasPolled || replay.follows);
         hasPolled = true;
         long deadline = cluster.nanos() + timeoutNanos;
@@ -123,8 +154,12 @@ final class Replayer {
         try {
             while (true) {
                 addPartitionsIfDue();
+                reportIfDue();
                 long left = Math.max(0, deadline - cluster.nanos());
-                int records = session.poll(maxRecords, Math.min(left, CHECK_NANOS), sink);
+                long waitNanos = Math.min(left, CHECK_NANOS);
+                int records = replay.isInTimeOrder
+                        ? session.pollInTimeOrder(maxRecords, waitNanos, each -> copies.accept(RecordView.record(each)))
+                        : session.poll(maxRecords, waitNanos, sink);
                 if (records > 0
                         || consumer.isWokenUp()
                         || left == 0
@@ -135,6 +170,55 @@ final class Replayer {
         } finally {
             session.awaitEnd(false);
         }
+    }
+
+    String topic() {
+        return replay.topic;
+    }
+
+    boolean reports() {
+        return report != null;
+    }
+
+    /** Reports these positions now, instead of those of the last poll. */
+    void report(Map<TopicPartition, Long> next) {
+        unreported = Map.of();
+        Objects.requireNonNull(report).send(next, consumer.requestNanos);
+    }
+
+    private void reportIfDue() {
+        if (!unreported.isEmpty() && cluster.nanos() - nextReportNanos >= 0) {
+            reportProcessed();
+        }
+    }
+
+    /** Reports the position before the records of the last poll. The replay does not depend on this, so a failure is not thrown. */
+    void reportProcessed() {
+        if (report == null || unreported.isEmpty()) {
+            return;
+        }
+        // A seek may have returned to earlier records.
+        unreported.replaceAll((partition, offset) -> Math.min(offset, consumer.readTo(partition)));
+        try {
+            report.send(unreported, CHECK_NANOS);
+            unreported = Map.of();
+        } catch (MillraceException e) {
+            if (ReplayReport.isTemporary(e)) {
+                LOG.debug("Failed to report the position of the replay {}; will retry", replay.reportName, e);
+            } else {
+                wasReportRefused = true;
+                unreported = Map.of();
+                warn("The replay no longer reports its position as " + replay.reportName + ": " + e.getMessage()
+                        + " (another replay may use the name, or the group was reset or deleted)."
+                        + " To report again, restart the replay.");
+            }
+        }
+        nextReportNanos = cluster.nanos() + REPORT_NANOS;
+    }
+
+    private void warn(String warning) {
+        LOG.warn("Topic {}: {}", replay.topic, warning);
+        warnings = Stream.concat(warnings.stream(), Stream.of(warning)).toList();
     }
 
     private void addPartitionsIfDue() {
@@ -178,9 +262,7 @@ final class Replayer {
     ReplayProgress progress() {
         Distance distance = session.distance();
         if (distance.startHasRisen() && !warnings.contains(ReplayPlan.START_HAS_RISEN)) {
-            LOG.warn("Topic {}: {}", replay.topic, ReplayPlan.START_HAS_RISEN);
-            warnings = Stream.concat(warnings.stream(), Stream.of(ReplayPlan.START_HAS_RISEN))
-                    .toList();
+            warn(ReplayPlan.START_HAS_RISEN);
         }
         return new ReplayProgress(
                 distance.total() - distance.remaining(), distance.total(), distance.isCaughtUp(), end, warnings);

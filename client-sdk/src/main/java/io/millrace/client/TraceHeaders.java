@@ -15,11 +15,17 @@ import java.util.function.Function;
  *
  * <pre>{@code
  * TextMapPropagator w3c = W3CTraceContextPropagator.getInstance();
+ * TextMapGetter<Map<String, String>> getter = new TextMapGetter<>() {
+ *     public Iterable<String> keys(Map<String, String> headers) { return headers.keySet(); }
+ *     public String get(Map<String, String> headers, String name) { return headers.get(name); }
+ * };
  * Interceptor traces = new TraceHeaders(
  *         w3c.fields(),
  *         headers -> w3c.inject(Context.current(), headers, Map::put),
- *         headers -> w3c.extract(Context.current(), headers, Map::get).makeCurrent());
+ *         headers -> w3c.extract(Context.current(), headers, getter).makeCurrent());
  * }</pre>
+ *
+ * <p>Subscriptions activate the context themselves. In a poll loop, use {@link MillraceClient#intercepted}.
  */
 public final class TraceHeaders implements Interceptor {
     private final Set<String> names;

@@ -1,11 +1,15 @@
 package io.millrace.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.millrace.client.json.JsonCodec;
 import io.millrace.client.metrics.ClientMetrics;
+import io.millrace.testing.FullStage;
+import io.millrace.testing.Manual;
 import io.millrace.v1.Placement;
 import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.SpanContext;
@@ -15,12 +19,20 @@ import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
 import io.opentelemetry.context.Context;
 import io.opentelemetry.context.Scope;
 import io.opentelemetry.context.propagation.TextMapPropagator;
+import java.net.URLClassLoader;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(30)
 class InterceptorTest {
@@ -62,6 +74,88 @@ class InterceptorTest {
             await().until(() -> seen.size() == 2);
         }
         assertThat(seen).containsExactly("tea " + TRACE, "milk " + "0".repeat(32));
+    }
+
+    @Test
+    @FullStage
+    @SuppressWarnings("try")
+    void theExampleOfTheManualCarriesATraceIntoAReplay(@TempDir Path directory) throws Exception {
+        broker.topic("orders", 1, Placement.RANGES);
+        String example = Manual.CURRENT.programs("docs/develop/tracing.md").get(0);
+        List<String> seen = new ArrayList<>();
+        try (URLClassLoader classes = Manual.compile(directory, Map.of("Traced", example));
+                MillraceClient client = (MillraceClient) classes.loadClass("Traced")
+                        .getMethod("connect", String.class)
+                        .invoke(null, broker.address())) {
+            Span caller = Span.wrap(
+                    SpanContext.create(TRACE, "b7ad6b7169203331", TraceFlags.getSampled(), TraceState.getDefault()));
+            try (Scope scope = caller.makeCurrent()) {
+                client.newProducer()
+                        .send(ProducerRecord.of("orders", new byte[1], new byte[1]))
+                        .join();
+            }
+            RecordHandler handler =
+                    record -> seen.add(Span.current().getSpanContext().getTraceId());
+            classes.loadClass("Traced")
+                    .getMethod("replay", MillraceClient.class, RecordHandler.class)
+                    .invoke(null, client, handler);
+        }
+        assertThat(seen).containsExactly(TRACE);
+    }
+
+    @Test
+    void measuresPollsTheirLagAndTheBufferAndRetriesOfAProducer() {
+        broker.topic("orders", 1, Placement.RANGES);
+        SimpleMeterRegistry registry = new SimpleMeterRegistry();
+        ClientMetrics metrics = new ClientMetrics(registry);
+        Interceptor broken = new Interceptor() {
+            @Override
+            public void onPoll(Map<String, Integer> records, long nanos, @Nullable MillraceException error) {
+                throw new IllegalStateException("on purpose");
+            }
+        };
+        try (MillraceClient client = Millrace.connect(ClientConfig.of(broker.address()), metrics, broken);
+                Producer producer = client.newProducer();
+                Consumer consumer = client.newConsumer()) {
+            metrics.watch("writer", producer);
+            metrics.watch("reader", consumer);
+            Gauge buffered =
+                    registry.get("millrace.client.producer.buffered.bytes").gauge();
+            AtomicBoolean isFirst = new AtomicBoolean(true);
+            broker.script((topic, partition, attempt) ->
+                    isFirst.getAndSet(false) ? new FakeBroker.Act.Drop(false) : FakeBroker.Act.APPEND);
+            broker.freeze();
+            for (int i = 0; i < 5; i++) {
+                var unused = producer.send(ProducerRecord.of("orders", new byte[1], new byte[100]));
+            }
+            assertThat(buffered.value()).isGreaterThan(500);
+            broker.thaw();
+            producer.flush();
+            await().until(() -> buffered.value() == 0);
+            assertThat(registry.get("millrace.client.producer.retries")
+                            .functionCounter()
+                            .count())
+                    .isPositive();
+
+            consumer.replay(Replay.of("orders"));
+            assertThat(consumer.poll(Duration.ofSeconds(20), 2)).hasSize(2);
+            assertThat(registry.get("millrace.client.consumer.lag").gauge().value())
+                    .isEqualTo(3);
+            assertThat(consumer.pollViews(Duration.ofSeconds(20), view -> {})).isEqualTo(3);
+            broker.with("orders", 0, log -> log.trimTo(5));
+            consumer.seek(new TopicPartition("orders", 0), 0);
+            assertThatThrownBy(() -> consumer.poll(Duration.ofSeconds(20)))
+                    .isInstanceOf(OffsetOutOfRangeException.class);
+
+            assertThat(registry.get("millrace.client.polled")
+                            .tag("topic", "orders")
+                            .counter()
+                            .count())
+                    .isEqualTo(5);
+            assertThat(registry.get("millrace.client.poll").timers())
+                    .extracting(timer -> timer.getId().getTag("outcome") + " " + timer.count())
+                    .containsExactlyInAnyOrder("ok 2", "OFFSET_OUT_OF_RANGE 1");
+        }
     }
 
     @Test

@@ -1,31 +1,31 @@
 package io.millrace.broker;
 
-import io.millrace.client.Replay;
-import io.millrace.client.Consumer;
-import io.millrace.client.MillraceClient;
-import io.millrace.client.Millrace;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import io.millrace.v1.PublishResult;
-import io.millrace.v1.DescribeQueueRequest;
-import io.grpc.StatusRuntimeException;
 import static java.util.stream.Collectors.toMap;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.dataformat.yaml.YAMLFactory;
 import com.google.protobuf.ByteString;
+import io.grpc.StatusRuntimeException;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCertificates;
 import io.millrace.broker.metadata.quota.QuotaEntity;
 import io.millrace.broker.metadata.quota.QuotaKind;
 import io.millrace.broker.name.Namespace;
+import io.millrace.client.Consumer;
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.Replay;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.ClaimPart;
 import io.millrace.v1.ClaimRequest;
 import io.millrace.v1.CreateQueueRequest;
+import io.millrace.v1.DescribeQueueRequest;
 import io.millrace.v1.PublishRecord;
 import io.millrace.v1.PublishRequest;
+import io.millrace.v1.PublishResult;
 import io.millrace.v1.QueueServiceGrpc;
 import io.millrace.v1.ReadHistoryRequest;
 import io.millrace.v1.StartPoint;
@@ -263,8 +263,9 @@ class MonitoringTest {
                         .getResultsList())
                 .allMatch(PublishResult::hasError);
         assertThatThrownBy(() -> QueueServiceGrpc.newBlockingStub(broker.channel())
-                        .describeQueue(
-                                DescribeQueueRequest.newBuilder().setQueue("absent").build()))
+                        .describeQueue(DescribeQueueRequest.newBuilder()
+                                .setQueue("absent")
+                                .build()))
                 .isInstanceOf(StatusRuntimeException.class);
 
         assertThat(broker.metrics())

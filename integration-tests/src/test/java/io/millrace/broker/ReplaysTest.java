@@ -15,6 +15,10 @@ import io.millrace.broker.fixture.TestCluster;
 import io.millrace.broker.fixture.UniqueName;
 import io.millrace.client.Bookmark;
 import io.millrace.client.Consumer;
+import io.millrace.client.FencedException;
+import io.millrace.client.GroupPosition;
+import io.millrace.client.GroupScope;
+import io.millrace.client.Groups;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
@@ -45,6 +49,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -194,6 +199,87 @@ final class ReplaysTest {
         client.admin().eraseKey(topic, "erased".getBytes(UTF_8), progress -> {});
         await("both markers").until(() -> read(whole()).get(0).getRemaining() == 6);
         assertRange(Replay.of(topic), whole(), "", "committed", "kept");
+    }
+
+    @Test
+    void mergesByTimeAcrossTransactionsAndResumesAtABookmark() {
+        write(0, 6);
+        Transactions transactions = client.transactions(topic);
+        assertThatThrownBy(() -> transactions.run(transaction -> {
+                    transaction.send(record(2, "aborted").atTime(0));
+                    transaction.flush();
+                    throw new IOException("on purpose");
+                }))
+                .hasMessage("on purpose");
+        transactions.run(transaction -> transaction.send(record(2, "committed").atTime(2_500)));
+        await("the marker").until(() -> replay(Replay.of(topic)).contains("committed"));
+
+        assertThat(replay(Replay.of(topic).inTimeOrder())).containsExactly("0", "1", "2", "committed", "3", "4", "5");
+        String options = "--time-order --bookmark " + directory.resolve("merged.pos");
+        assertThat(consume(options + " --max 3").lines()).containsExactly("0", "1", "2");
+        assertThat(consume(options).lines()).containsExactly("committed", "3", "4", "5");
+    }
+
+    private List<Long> reported() {
+        return client.admin().positions(topic, topic).stream()
+                .map(GroupPosition::position)
+                .toList();
+    }
+
+    @Test
+    void aReportedPositionFollowsTheBookmarkAlsoBackwards() {
+        write(0, 6);
+        Replay named = Replay.of(topic).inTimeOrder().reportAs(topic);
+        Bookmark early;
+        try (Consumer consumer = client.newConsumer()) {
+            consumer.replay(named);
+            consumer.poll(Duration.ofHours(1), 1);
+            early = consumer.bookmark();
+            consumer.poll(Duration.ofHours(1), 1);
+        }
+        assertThat(reported()).as("without the last poll").containsExactly(1L, 0L, 0L, 0L);
+        assertThat(client.groups().lags().lags())
+                .filteredOn(lag -> lag.group().equals(topic))
+                .extracting(Groups.Lag::records)
+                .containsExactly(5L);
+
+        CliTool.Run run = consume("--report-as " + topic + " --bookmark " + directory.resolve("named.pos"));
+        assertThat(run.lines()).as(run.err()).hasSize(6);
+        assertThat(reported()).containsExactly(3L, 3L, 0L, 0L);
+
+        try (Consumer consumer = client.newConsumer()) {
+            consumer.replay(named.from(early).follow());
+            assertThat(reported()).containsExactly(1L, 0L, 0L, 0L);
+            pollUntil(consumer, () -> reported().equals(List.of(3L, 3L, 0L, 0L)));
+
+            client.groups().reset(topic, GroupScope.of(topic, List.of(0)), StartAt.start());
+            write(6, 7);
+            pollUntil(consumer, () -> !consumer.progress().warnings().isEmpty());
+            assertThat(consumer.progress().warnings())
+                    .singleElement()
+                    .asString()
+                    .contains("no longer reports");
+            assertThat(consumer.bookmark().offsets()).containsEntry(0, 4L);
+            assertThatThrownBy(consumer::commit).isInstanceOf(FencedException.class);
+        }
+    }
+
+    private static void pollUntil(Consumer consumer, BooleanSupplier condition) {
+        while (!condition.getAsBoolean()) {
+            consumer.poll(Duration.ofMillis(200));
+        }
+    }
+
+    @Test
+    void aReplayDoesNotReportToTheGroupOfOtherReaders() {
+        write(0, 2);
+        assertThat(consume("--group " + topic).lines()).hasSize(2);
+
+        CliTool.Run run = consume("--report-as " + topic);
+
+        assertThat(run.err()).contains("has committed offsets", "Choose another name");
+        assertThat(run.lines()).isEmpty();
+        assertThat(reported()).containsExactly(1L, 1L, 0L, 0L);
     }
 
     @Test

@@ -41,7 +41,7 @@ import picocli.CommandLine.Parameters;
                 "Prints one record per line. Without --follow or --to, stops after the last record that existed when the command started.",
         footer = {
             "",
-            "Records are printed in offset order within a partition. Partitions are interleaved.",
+            "Records are printed in offset order within a partition. Partitions take turns, unless --time-order merges them.",
             "With --group, reading starts at the group's committed offsets, and printed records are committed.",
             "With --format json, JSON objects and arrays are embedded unchanged, and other text becomes a string. Binary values are Base64-encoded in the field valueBase64.",
             "The field amqp has the decoded properties and headers of an AMQP message, including x-death.",
@@ -53,6 +53,8 @@ import picocli.CommandLine.Parameters;
             "  millrace consume flights --partition 3 --from offset:1000 --max 1",
             "  millrace consume orders --from time:-2h --to time:-1h --progress > orders.txt",
             "  millrace consume orders --bookmark orders.pos --follow",
+            "  millrace consume orders --bookmark orders.pos --report-as order-export",
+            "  millrace consume flights --time-order",
             "  millrace consume orders --group billing --follow",
             "  millrace consume payments --decode --format json",
             "  millrace consume --queue task_queue"
@@ -102,6 +104,21 @@ public final class ConsumeCommand extends ClientCommand {
             description =
                     "Store the position of the printed records in this file. If it exists, resume there instead of at --from.")
     private @Nullable Path bookmark;
+
+    @Option(
+            names = "--report-as",
+            paramLabel = "NAME",
+            description =
+                    "Copy the position to the offsets of this group, which then has a lag and holds back retention. Unlike"
+                            + " --group, it does not change where reading starts.")
+    private @Nullable String reportName;
+
+    @Option(
+            names = "--time-order",
+            description =
+                    "Merge the partitions by timestamp. Each partition keeps its order. With --follow, new records are merged"
+                            + " as they arrive, without a wait for idle partitions.")
+    private boolean isInTimeOrder;
 
     @Option(
             names = "--skip-lost",
@@ -189,10 +206,14 @@ public final class ConsumeCommand extends ClientCommand {
         }
         rejectIf(max != null && max < 0, "--max must be 0 or more, not " + max);
         rejectIf(group != null && group.isEmpty(), "--group must not be empty");
+        rejectIf(reportName != null && reportName.isEmpty(), "--report-as must not be empty");
+        rejectIf(
+                group != null && reportName != null,
+                "a group already has a lag; specify either --group or --report-as, not both");
         rejectIf(follow && to != null, "specify either --to or --follow, not both");
         rejectIf(
                 group != null && (bookmark != null || start instanceof ReplayPosition.Stored),
-                "a group resumes at its committed offsets; specify either --group or a bookmark, not both");
+                "a group resumes at its committed offsets; specify either --group or a bookmark, not both. To give a bookmark a lag, use --report-as");
     }
 
     private ReplayPosition position(String option, String text) {
@@ -241,10 +262,11 @@ public final class ConsumeCommand extends ClientCommand {
                 "records");
         long limit = max == null ? Long.MAX_VALUE : max;
         try (Consumer consumer = client.newConsumer(config)) {
+            consumer.commitManually();
             consumer.replay(replay);
             RecordSource polled = new ReplaySource(
                     consumer,
-                    new ReplaySource.Options(limit, follow, skipsLost, group != null, file),
+                    new ReplaySource.Options(limit, follow, skipsLost, group != null, reportName != null, file),
                     progress,
                     terminal);
             RecordSource source = follow ? WatchedSource.of(polled, consumer, terminal) : polled;
@@ -283,6 +305,8 @@ public final class ConsumeCommand extends ClientCommand {
         replay = saved.isPresent() ? replay.from(saved.get()) : start.asStartOf(replay);
         replay = end == null ? replay : end.asEndOf(replay);
         replay = group == null ? replay : replay.group(group);
+        replay = reportName == null ? replay : replay.reportAs(reportName);
+        replay = isInTimeOrder ? replay.inTimeOrder() : replay;
         return follow ? replay.follow() : replay;
     }
 

@@ -5,6 +5,7 @@ import io.millrace.cli.output.Legible;
 import io.millrace.cli.output.Progress;
 import io.millrace.client.Consumer;
 import io.millrace.client.ConsumerRecord;
+import io.millrace.client.IndeterminateException;
 import io.millrace.client.MillraceException;
 import io.millrace.client.OffsetOutOfRangeException;
 import io.millrace.client.ReplayProgress;
@@ -26,12 +27,14 @@ public final class ReplaySource implements RecordSource {
      * @param max the maximum number of records
      * @param skipsLost whether to continue with a warning after records that have expired or were truncated
      * @param commits whether the replay has a group
+     * @param reports whether it reports its position under a name
      */
     public record Options(
             long max,
             boolean follows,
             boolean skipsLost,
             boolean commits,
+            boolean reports,
             @Nullable BookmarkFile file) {}
 
     private final Consumer consumer;
@@ -42,6 +45,8 @@ public final class ReplaySource implements RecordSource {
     private long records;
     private long storedNanos;
     private boolean isCommitPostponed;
+    private boolean isReportPostponed;
+    private boolean wasReportRefused;
     private boolean wasCaughtUp;
     private int shownWarnings;
 
@@ -145,6 +150,7 @@ public final class ReplaySource implements RecordSource {
 
     private void store() {
         storeBookmark();
+        report();
         Map<TopicPartition, Long> advanced = advanced();
         if (!advanced.isEmpty()) {
             consumer.commit(advanced);
@@ -152,6 +158,27 @@ public final class ReplaySource implements RecordSource {
         }
         isCommitPostponed = false;
         storedNanos = terminal.nanos().getAsLong();
+    }
+
+    /** The replay does not depend on its reports, so a failure is only a warning. */
+    private void report() {
+        if (!options.reports() || wasReportRefused) {
+            return;
+        }
+        try {
+            consumer.commit();
+            isReportPostponed = false;
+        } catch (MillraceException e) {
+            wasReportRefused = !e.isRetryable() && !(e instanceof IndeterminateException);
+            if (wasReportRefused) {
+                warn(
+                        "the position is no longer reported; another replay may use the name, or the group was reset or deleted: "
+                                + e.getMessage());
+            } else if (!isReportPostponed) {
+                warn("failed to report the position: " + e.getMessage());
+            }
+            isReportPostponed = true;
+        }
     }
 
     /** Returns the positions to commit. Unlike the offset after the last record, they pass markers and aborted records. */

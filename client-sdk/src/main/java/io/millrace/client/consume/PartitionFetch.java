@@ -54,6 +54,14 @@ final class PartitionFetch {
     /** Whether its chunks were discarded to make room. It is fetched again when the reader wants its records. */
     private boolean evicted;
 
+    private boolean wasEvicted;
+
+    /** In a {@link TimeMerge}: the records from the position on that are decoded already. */
+    private @Nullable Lookahead lookahead;
+
+    /** The size of the largest batch in the last response that had batches. */
+    private int batchBytes;
+
     /** The topic that the position belongs to; null: no request has named one yet. */
     private @Nullable ByteString topicId;
 
@@ -72,6 +80,9 @@ final class PartitionFetch {
     private @Nullable Fault trouble;
     private long troubleSinceNanos;
     private long logEnd = -1;
+
+    /** The offset up to which the last response has shown records that the consumer may read. */
+    private long readableEnd;
 
     PartitionFetch(
             PartitionId id, @Nullable ByteString replayedTopicId, Span span, @Nullable GroupFence fence, long logEnd) {
@@ -168,6 +179,7 @@ final class PartitionFetch {
 
     /** Begins anew after the cursor was moved. */
     private void restart() {
+        lookahead = null;
         rewind();
         failures = 0;
         waiting = false;
@@ -175,11 +187,11 @@ final class PartitionFetch {
         trouble = null;
     }
 
-    /** Makes the next request begin at the position. All that was fetched or requested becomes stale. */
+    /** Makes the next request begin at the position, or after the lookahead. All that was fetched or requested becomes stale. */
     private void rewind() {
         life++;
-        fetchOffset = position();
-        fetchedEpoch = leaderEpoch();
+        fetchOffset = lookahead == null ? position() : lookahead.end();
+        fetchedEpoch = lookahead == null ? leaderEpoch() : lookahead.endEpoch();
         requested = false;
         caughtUp = false;
     }
@@ -201,6 +213,30 @@ final class PartitionFetch {
     void evict() {
         rewind();
         evicted = true;
+        wasEvicted = true;
+    }
+
+    /** Returns whether its chunks were ever evicted. */
+    boolean wasEvicted() {
+        return wasEvicted;
+    }
+
+    @Nullable
+    Lookahead lookahead() {
+        return lookahead;
+    }
+
+    void setLookahead(@Nullable Lookahead next) {
+        lookahead = next;
+    }
+
+    /** Returns whether a replay has more to read before its end or, if it follows the topic, before the last known end of the log. */
+    boolean hasMoreRecords() {
+        return !hasReachedEnd() || position() < Math.min(readableEnd, span().stop());
+    }
+
+    int batchBytes() {
+        return batchBytes;
     }
 
     boolean isEvicted() {
@@ -287,7 +323,9 @@ final class PartitionFetch {
         return caughtUp && !cursor.isUnchecked() && (!span().stops() || trouble == null);
     }
 
-    void fetched(long nextOffset, int epoch, long end, long nowNanos) {
+    void fetched(long nextOffset, int epoch, int largestBatchBytes, long end, long readableEnd, long nowNanos) {
+        batchBytes = largestBatchBytes;
+        this.readableEnd = readableEnd;
         fetchedNanos = nowNanos;
         fetchOffset = nextOffset;
         fetchedEpoch = epoch;
@@ -296,12 +334,14 @@ final class PartitionFetch {
     }
 
     void nothingNew() {
+        readableEnd = Math.min(readableEnd, fetchOffset);
         caughtUp = true;
         settle(Math.max(logEnd, fetchOffset));
     }
 
     /** A full response has no records of a partition that is behind. */
     void fetchedNothing(long end, long readableEnd) {
+        this.readableEnd = readableEnd;
         caughtUp = fetchOffset >= readableEnd;
         settle(end);
     }
@@ -351,6 +391,7 @@ final class PartitionFetch {
 
     /** Stops reading at the position until the next seek. */
     void fail(Fault why) {
+        lookahead = null;
         rewind();
         failure = why;
     }

@@ -1,14 +1,18 @@
 package io.millrace.client.metrics;
 
+import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.millrace.client.Consumer;
 import io.millrace.client.ConsumerRecord;
 import io.millrace.client.Interceptor;
 import io.millrace.client.MillraceException;
+import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.RecordHandler;
 import io.millrace.client.Subscription;
 import java.time.Duration;
+import java.util.Map;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@code millrace.client.sent} and {@code millrace.client.handled} are timers with the tags {@code topic} and
  * {@code outcome} ({@code ok}, or the error's code or class). {@code millrace.client.in.flight}, {@code .parked} and
- * {@code .lag} are gauges with the tag {@code subscription}.
+ * {@code .lag} are gauges with the tag {@code subscription}. {@code millrace.client.poll} times polls by {@code outcome}, and
+ * {@code millrace.client.polled} counts their records by {@code topic}.
  */
 public final class ClientMetrics implements Interceptor {
     private static final String OK = "ok";
@@ -50,6 +55,29 @@ public final class ClientMetrics implements Interceptor {
         gauge("millrace.client.lag", name, subscription, "Consumer lag, in offsets", Subscription::lag);
     }
 
+    /** Publishes the gauge {@code millrace.client.consumer.lag} under the given name, until the consumer is garbage collected. */
+    public void watch(String name, Consumer consumer) {
+        Gauge.builder("millrace.client.consumer.lag", consumer, Consumer::knownLag)
+                .tag("consumer", name)
+                .description("Consumer lag, in offsets")
+                .register(registry);
+    }
+
+    /**
+     * Publishes the gauge {@code millrace.client.producer.buffered.bytes} and the counter {@code millrace.client.producer.retries}
+     * under the given name, until the producer is garbage collected.
+     */
+    public void watch(String name, Producer producer) {
+        Gauge.builder("millrace.client.producer.buffered.bytes", producer, Producer::bufferedBytes)
+                .tag("producer", name)
+                .description("Buffer memory of records that are not acknowledged yet")
+                .register(registry);
+        FunctionCounter.builder("millrace.client.producer.retries", producer, Producer::retries)
+                .tag("producer", name)
+                .description("Batches that were sent again")
+                .register(registry);
+    }
+
     private void gauge(
             String meter,
             String name,
@@ -69,6 +97,17 @@ public final class ClientMetrics implements Interceptor {
                 record.topic(),
                 error == null ? OK : error.code().name(),
                 nanos);
+    }
+
+    @Override
+    public void onPoll(Map<String, Integer> records, long nanos, @Nullable MillraceException error) {
+        registry.timer(
+                        "millrace.client.poll",
+                        "outcome",
+                        error == null ? OK : error.code().name())
+                .record(Duration.ofNanos(nanos));
+        records.forEach((topic, count) ->
+                registry.counter("millrace.client.polled", "topic", topic).increment(count));
     }
 
     @Override

@@ -31,6 +31,10 @@ final class BufferBudget {
         this.nanos = nanos;
     }
 
+    long usedBytes() {
+        return capacity - available.get();
+    }
+
     boolean tryTake(long bytes) {
         long present = available.get();
         while (present >= bytes) {

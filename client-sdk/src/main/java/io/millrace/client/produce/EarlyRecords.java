@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Records of one topic that were sent before the client had the topic's metadata, for example while no broker responds.
  * They wait in the order of their sends, until a background thread has loaded the metadata or their delivery timeout
- * has passed. Senders see the metadata only when no record is waiting, so that no later record overtakes them. Thread
- * safe.
+ * has passed. Senders see the metadata only when no record is waiting, so that no later record overtakes them. They
+ * count among the producer's buffered bytes. Thread safe.
  */
 final class EarlyRecords {
     /** Duration of one lookup. After it, other tasks run on the few background threads. */

@@ -1,7 +1,7 @@
 package io.millrace.broker.fetch;
 
-import io.millrace.broker.ops.TopicBytes;
 import io.millrace.broker.ops.Metrics;
+import io.millrace.broker.ops.TopicBytes;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 
@@ -23,7 +23,8 @@ public final class FetchStats {
 
     void countRead(FetchResult result) {
         for (FetchAnswer answer : result.answers()) {
-            if (answer instanceof FetchAnswer.Records records && records.batches().hasRemaining()) {
+            if (answer instanceof FetchAnswer.Records records
+                    && records.batches().hasRemaining()) {
                 readBytes.add(records.status().id().topic(), records.batches().remaining());
             }
         }

@@ -78,7 +78,9 @@ public final class GroupWatch {
                 byTopic.merge(partition.topic(), partition.standing().lag(), PositionStanding.Lag::and);
                 byPartition
                         .computeIfAbsent(partition.topic(), any -> new HashMap<>())
-                        .put(partition.standing().partition().number(), partition.standing().lag().records());
+                        .put(
+                                partition.standing().partition().number(),
+                                partition.standing().lag().records());
             }
             // Kafka's clients do not report what they process, so an idle one may be working.
             boolean isStalled = why.reason() == Explanation.Reason.OWNER_IDLE
@@ -93,7 +95,8 @@ public final class GroupWatch {
                 found(seat, idleNow.getOrDefault(seat, 0), why.message());
             }
         }
-        byTopic.forEach((topic, lag) -> all.add(new TopicLag(group, topic, lag.records(), lag.bytes(), lag.millis(), byPartition.getOrDefault(topic, Map.of()))));
+        byTopic.forEach((topic, lag) -> all.add(new TopicLag(
+                group, topic, lag.records(), lag.bytes(), lag.millis(), byPartition.getOrDefault(topic, Map.of()))));
     }
 
     /**

@@ -1,7 +1,5 @@
 package io.millrace.broker.produce;
 
-import java.util.function.Consumer;
-import io.millrace.broker.ops.TopicBytes;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.cluster.FullDisks;
 import io.millrace.broker.metadata.image.Formats.Capability;
@@ -13,6 +11,7 @@ import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.metadata.topic.Topics;
+import io.millrace.broker.ops.TopicBytes;
 import io.millrace.common.Futures;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -40,6 +39,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
@@ -308,7 +308,9 @@ public record Appends(
                 .thenCompose(done -> {
                     List<NewBatch> checked =
                             checks.stream().map(CompletableFuture::join).toList();
-                    int[] bytes = checked.stream().mapToInt(one -> one.bytes().remaining()).toArray();
+                    int[] bytes = checked.stream()
+                            .mapToInt(one -> one.bytes().remaining())
+                            .toArray();
                     Consumer<List<Appended>> recorded = stored -> {
                         for (int i = 0; i < bytes.length; i++) {
                             counted(batches.get(i).place(), bytes[i], stored.get(i));

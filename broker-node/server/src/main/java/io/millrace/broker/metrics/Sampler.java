@@ -1,6 +1,5 @@
 package io.millrace.broker.metrics;
 
-import java.util.ArrayList;
 import io.millrace.broker.group.GroupWatch;
 import io.millrace.broker.group.GroupWatch.TopicLag;
 import io.millrace.broker.metadata.topic.TopicSizes;
@@ -15,6 +14,7 @@ import io.millrace.broker.queue.admin.QueueSizes;
 import io.millrace.error.FaultException;
 import io.millrace.time.Time;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;

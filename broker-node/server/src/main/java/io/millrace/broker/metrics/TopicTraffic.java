@@ -44,7 +44,10 @@ public final class TopicTraffic {
                 .map(total -> {
                     QualifiedName topic =
                             Objects.requireNonNull(image.topic(total.getKey())).qualifiedName();
-                    return Labelled.in(topic.namespace(), Map.of("topic", topic.name()), total.getValue().doubleValue());
+                    return Labelled.in(
+                            topic.namespace(),
+                            Map.of("topic", topic.name()),
+                            total.getValue().doubleValue());
                 })
                 .toList();
     }

@@ -1,6 +1,5 @@
 package io.millrace.broker.start;
 
-import io.millrace.broker.ops.TopicBytes;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.HeapPressure;
 import io.millrace.broker.admission.OldGeneration;
@@ -37,6 +36,7 @@ import io.millrace.broker.metadata.topic.PartitionReconciler;
 import io.millrace.broker.metadata.topic.Topics;
 import io.millrace.broker.metrics.BrokerMetrics;
 import io.millrace.broker.ops.Metrics;
+import io.millrace.broker.ops.TopicBytes;
 import io.millrace.broker.periodic.PeriodicTasks;
 import io.millrace.broker.process.Environment;
 import io.millrace.broker.produce.Appends;

@@ -1,6 +1,5 @@
 package io.millrace.broker.start;
 
-import io.millrace.broker.metrics.TopicTraffic;
 import io.millrace.amqp.AmqpListener;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
@@ -22,6 +21,7 @@ import io.millrace.broker.metadata.topic.TopicSizes;
 import io.millrace.broker.metrics.BrokerMetrics;
 import io.millrace.broker.metrics.ReplicaMetrics;
 import io.millrace.broker.metrics.Sampler;
+import io.millrace.broker.metrics.TopicTraffic;
 import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.broker.ops.BuildVersion;
 import io.millrace.broker.ops.History;

@@ -1,6 +1,5 @@
 package io.millrace.broker.reassign.model;
 
-import io.millrace.broker.ops.TopicBytes;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.cluster.FullDisks;
 import io.millrace.broker.cluster.LeaderTable;
@@ -14,6 +13,7 @@ import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.metadata.routing.SimulatedNetwork;
 import io.millrace.broker.ops.Metrics;
+import io.millrace.broker.ops.TopicBytes;
 import io.millrace.broker.produce.Appends;
 import io.millrace.broker.produce.DiskSpace;
 import io.millrace.broker.queue.QueueDispatch;
@@ -80,8 +80,18 @@ public final class SteppedBroker {
     public void startReassignments(Router importRouter, Executor copies, Supplier<ReassignmentState.Limits> limits) {
         Admission admission = new Admission(1 << 30, 1 << 30, Duration.ofMinutes(1));
         DiskSpace space = new DiskSpace(() -> 1L << 40, 0, member.id(), node);
-        Appends appends =
-                new Appends(partitions, null, null, space, new FullDisks(node), null, null, time, node, nanos -> {}, new TopicBytes());
+        Appends appends = new Appends(
+                partitions,
+                null,
+                null,
+                space,
+                new FullDisks(node),
+                null,
+                null,
+                time,
+                node,
+                nanos -> {},
+                new TopicBytes());
         var services = new Reassignments.Services(
                 member.metadata(),
                 node.router(),

@@ -1,8 +1,8 @@
 package io.millrace.broker.rpc.call;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.grpc.MethodDescriptor;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.millrace.broker.metadata.routing.Waiting;

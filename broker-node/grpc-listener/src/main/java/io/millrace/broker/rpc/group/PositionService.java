@@ -105,7 +105,9 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
                     .build();
         }
         return ClaimResult.newBuilder()
-                .setError(errors.ofPart(PositionServiceGrpc.getClaimMethod(), ((Positions.Answer.Failed<ShardCommand.PositionClaimed>) answer).fault()))
+                .setError(errors.ofPart(
+                        PositionServiceGrpc.getClaimMethod(),
+                        ((Positions.Answer.Failed<ShardCommand.PositionClaimed>) answer).fault()))
                 .setPosition(-1)
                 .build();
     }

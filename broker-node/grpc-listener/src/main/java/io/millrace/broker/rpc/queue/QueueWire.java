@@ -1,6 +1,5 @@
 package io.millrace.broker.rpc.queue;
 
-import io.millrace.v1.QueueServiceGrpc;
 import com.google.protobuf.UnsafeByteOperations;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.QueueEntry;
@@ -23,6 +22,7 @@ import io.millrace.v1.MessageSettlement;
 import io.millrace.v1.MessageState;
 import io.millrace.v1.ParkedKey;
 import io.millrace.v1.QueueMessage;
+import io.millrace.v1.QueueServiceGrpc;
 import io.millrace.v1.QueueSettings;
 import io.millrace.v1.QueueSummary;
 import io.millrace.v1.RetryBackoff;
