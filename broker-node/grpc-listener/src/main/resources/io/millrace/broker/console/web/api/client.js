@@ -58,7 +58,7 @@ async function errorOf(method, response) {
  */
 async function hasParts(response) {
   const body = await response.clone().json().catch(() => undefined);
-  return ['results', 'answers', 'partitions', 'skipped'].some((name) => Array.isArray(body?.[name]));
+  return ['results', 'answers', 'partitions', 'skipped', 'values'].some((name) => Array.isArray(body?.[name]));
 }
 
 /** @type {(method: Method, request: unknown, options: Options) => Promise<Response>} */
