@@ -156,22 +156,23 @@ public final class Consumer implements AutoCloseable {
      * @param replayedTopicId null outside a replay
      * @param claim null unless the partition was claimed for the group
      */
-    void add(
-            TopicPartition partition,
-            @Nullable ByteString replayedTopicId,
-            Span span,
-            @Nullable ClaimedPosition claim) {
+    void add(TopicPartition partition, @Nullable ByteString replayedTopicId, Span span, @Nullable Claim claim) {
         assigned.add(partition);
         GroupFence fence = null;
         if (claim != null) {
-            ownerEpochs.put(partition, claim.ownerEpoch());
-            committedOffsets.put(partition, claim.position());
+            ownerEpochs.put(partition, claim.claimed().ownerEpoch());
+            committedOffsets.put(partition, claim.claimed().position());
             fence = GroupFence.newBuilder()
                     .setGroup(requireGroup())
-                    .setOwnerEpoch(claim.ownerEpoch())
+                    .setOwnerEpoch(claim.claimed().ownerEpoch())
                     .build();
         }
-        session.add(id(partition), replayedTopicId, span, claim == null ? -1 : claim.logEnd(), fence);
+        session.add(
+                id(partition),
+                replayedTopicId,
+                span,
+                claim == null ? -1 : claim.claimed().logEnd(),
+                fence);
     }
 
     /**
@@ -296,7 +297,13 @@ public final class Consumer implements AutoCloseable {
             throw new IllegalArgumentException("offset must be 0 or more, not " + offset);
         }
         requireAssigned(partition);
-        session.seek(id(partition), Bookmarks.mark(offset, -1), ByteString.EMPTY);
+        session.seek(id(partition), offset, true);
+    }
+
+    /** Seeks for the client's own purposes, so that a gap from compaction is still reported. */
+    void moveTo(TopicPartition partition, long offset) {
+        requireAssigned(partition);
+        session.seek(id(partition), offset, false);
     }
 
     /**
@@ -604,9 +611,9 @@ public final class Consumer implements AutoCloseable {
     }
 
     /** Adds a partition that was claimed for the group. */
-    void take(String ofGroup, TopicPartition partition, ClaimedPosition position) {
+    void take(String ofGroup, TopicPartition partition, Claim claim) {
         group = ofGroup;
-        add(partition, null, Span.endless(partition.partition(), position.position()), position);
+        add(partition, null, claim.endless(partition.partition()), claim);
     }
 
     /** Moves to an offset that cannot be read, so that polls throw until the next seek. */
@@ -628,6 +635,12 @@ public final class Consumer implements AutoCloseable {
     MillraceException failure(TopicPartition partition) {
         Fault failure = session.failure(id(partition));
         return failure == null ? null : Failures.of(failure, null);
+    }
+
+    /** Returns whether the partition has failed because its log has lost records that were fetched. */
+    boolean isTruncated(TopicPartition partition) {
+        Fault failure = session.failure(id(partition));
+        return failure != null && failure.isTruncationAt(readTo(partition));
     }
 
     /**

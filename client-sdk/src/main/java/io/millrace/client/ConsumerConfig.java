@@ -18,7 +18,8 @@ import java.util.Map;
  * @param requestTimeout {@code request.timeout.millis}: the connection is considered broken if a response takes longer
  *     than this plus {@code max.wait.millis}
  * @param maxPollRecords {@code max.poll.records}: maximum number of records returned by one {@link Consumer#poll}
- * @param outOfRange {@code out.of.range}: what to do when retention has deleted the records at the position
+ * @param outOfRange {@code out.of.range}: what to do when retention has deleted the records at the position. After
+ *     a gap from compaction, every choice but {@code FAIL} logs it and continues at the position
  * @param troubleTimeout {@code trouble.timeout.millis}: {@link Consumer#poll} throws once a partition has been
  *     unreadable for this long; 0 disables this, and {@link Consumer#trouble} reports the cause
  * @param isolation {@code isolation}: whether records of open and aborted transactions are returned

@@ -225,7 +225,7 @@ final class GroupAssignment implements PartitionSource {
             long position = progress.position();
             handling.open(partition, progress, position);
             handling.ownedUntil(partition, share.ownedUntilNanos);
-            consumer.seek(partition, position);
+            consumer.moveTo(partition, position);
             if (stopped.remove(partition) != null) {
                 consumer.suspend(partition, false);
             }
@@ -300,7 +300,7 @@ final class GroupAssignment implements PartitionSource {
     // ---- on the thread for blocking calls
 
     private void claim(GroupMemberStatus status, List<AssignedPartition> claims, long sentNanos) {
-        Map<TopicPartition, ClaimedPosition> claimed = new TreeMap<>();
+        Map<TopicPartition, Claim> claimed = new TreeMap<>();
         Map<TopicPartition, MillraceException> refused = new TreeMap<>();
         Map<TopicPartition, Long> epochs = new TreeMap<>();
         claims.forEach(each -> epochs.put(partition(each), each.epoch()));
@@ -342,10 +342,10 @@ final class GroupAssignment implements PartitionSource {
     private void onClaimed(
             AssignedPartition assigned,
             long sentNanos,
-            @Nullable ClaimedPosition claimed,
+            @Nullable Claim claim,
             @Nullable GroupPosition known,
             @Nullable MillraceException refused) {
-        if (claimed == null || known == null) {
+        if (claim == null || known == null) {
             if (refused instanceof FencedException fence) {
                 ownership.fenced(assigned, fence.ownerEpoch());
             } else {
@@ -354,13 +354,14 @@ final class GroupAssignment implements PartitionSource {
             }
             return;
         }
+        ClaimedPosition claimed = claim.claimed();
         Share share = new Share(assigned, new Mark(known.position(), known.metadata()), sentNanos);
         ownership.claimed(assigned, share);
         TopicPartition partition = share.partition;
         Progress progress = Progress.parse(known.position(), known.metadata()).within(claimed.logEnd());
         boolean isStopped = claimed.lostRecords() > 0 && !mayLose;
         handling.open(partition, progress, isStopped ? claimed.lostFrom() : claimed.position());
-        consumer.take(group, partition, claimed);
+        consumer.take(group, partition, claim);
         share.logStart = claimed.logStart();
         handling.assigned(partition, claimed);
         if (isStopped) {
@@ -508,7 +509,7 @@ final class GroupAssignment implements PartitionSource {
         ownership.readers().forEach(share -> {
             TopicPartition partition = share.partition;
             if (consumer.failure(partition) instanceof OffsetOutOfRangeException why
-                    && !why.isTruncation()
+                    && !consumer.isTruncated(partition)
                     && stopped.putIfAbsent(partition, why) == null) {
                 consumer.suspend(partition, true);
                 LOG.error(

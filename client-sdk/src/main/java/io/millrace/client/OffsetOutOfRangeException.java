@@ -6,8 +6,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requested offset was deleted by retention or is above the log end. The consumer keeps its position until the
- * caller seeks, unless {@link ConsumerConfig#outOfRange} enables an automatic reset.
+ * The requested offset was deleted by retention or is above the log end, or compaction has removed records that the
+ * reader needs. In that case, {@link #lostFrom} and {@link #lostTo} are both its position. The consumer keeps its position
+ * until the caller seeks, unless {@link ConsumerConfig#outOfRange} enables an automatic reset.
  */
 public final class OffsetOutOfRangeException extends MillraceException {
     private static final long serialVersionUID = 1L;
@@ -59,10 +60,5 @@ public final class OffsetOutOfRangeException extends MillraceException {
 
     public long lostTo() {
         return lostTo;
-    }
-
-    /** Returns whether the log has lost its newest records, which this consumer had read, and not its oldest ones. */
-    boolean isTruncation() {
-        return lostFrom < lostTo && lostTo > logStart;
     }
 }

@@ -15,7 +15,6 @@ import io.millrace.error.FaultCodec;
 import io.millrace.error.FaultException;
 import io.millrace.v1.ClaimPart;
 import io.millrace.v1.ClaimRequest;
-import io.millrace.v1.ClaimResult;
 import io.millrace.v1.CommitPart;
 import io.millrace.v1.CommitRequest;
 import io.millrace.v1.FetchPositionsRequest;
@@ -69,13 +68,16 @@ final class Positions {
 
     /** Claims partitions in the name of this client. */
     Map<TopicPartition, ClaimedPosition> claim(String group, Collection<TopicPartition> partitions, StartAt start) {
-        return claim(group, member, partitions, Wire.startPoint(start));
+        Map<TopicPartition, ClaimedPosition> claimed = new TreeMap<>();
+        claim(group, member, partitions, Wire.startPoint(start))
+                .forEach((partition, claim) -> claimed.put(partition, claim.claimed()));
+        return claimed;
     }
 
-    Map<TopicPartition, ClaimedPosition> claim(
+    Map<TopicPartition, Claim> claim(
             String group, ByteString memberId, Collection<TopicPartition> partitions, StartPoint start) {
         try {
-            Map<TopicPartition, ClaimedPosition> claimed = new TreeMap<>();
+            Map<TopicPartition, Claim> claimed = new TreeMap<>();
             calls.forEachPartition(
                     partitions,
                     TopicPartition::topic,
@@ -92,22 +94,12 @@ final class Positions {
                     },
                     response -> response.getResultsList(),
                     result -> result.hasError() ? FaultCodec.decode(result.getError()) : null,
-                    (part, result) -> claimed.put(part, claimed(result)),
+                    (part, result) -> claimed.put(part, Claim.of(result)),
                     timeoutNanos);
             return claimed;
         } catch (FaultException e) {
             throw Failures.of(e);
         }
-    }
-
-    private static ClaimedPosition claimed(ClaimResult result) {
-        return new ClaimedPosition(
-                result.getPosition(),
-                result.getOwnerEpoch(),
-                result.getLogStart(),
-                result.getLogEnd(),
-                result.getLostFrom(),
-                result.getLostTo());
     }
 
     /** Passes each committed offset to {@code done}, also if another partition fails. */
@@ -153,7 +145,7 @@ final class Positions {
             ByteString memberId,
             Map<TopicPartition, Long> epochs,
             long withinNanos,
-            BiConsumer<TopicPartition, ClaimedPosition> done,
+            BiConsumer<TopicPartition, Claim> done,
             BiConsumer<TopicPartition, MillraceException> refused) {
         return attempt(
                 epochs.entrySet(),
@@ -170,7 +162,7 @@ final class Positions {
                 },
                 response -> response.getResultsList(),
                 result -> result.hasError() ? FaultCodec.decode(result.getError()) : null,
-                (partition, result) -> done.accept(partition, claimed(result)),
+                (partition, result) -> done.accept(partition, Claim.of(result)),
                 refused,
                 withinNanos);
     }

@@ -129,7 +129,12 @@ final class ReplayReport {
                 .collect(Collectors.toMap(each -> each, each -> 0L));
         List<MillraceException> refusals = new ArrayList<>();
         MillraceException open = positions.tryClaim(
-                group, claimant, unclaimed, withinNanos, claims::put, (partition, why) -> refusals.add(why));
+                group,
+                claimant,
+                unclaimed,
+                withinNanos,
+                (partition, claim) -> claims.put(partition, claim.claimed()),
+                (partition, why) -> refusals.add(why));
         throwFirst(refusals, open);
     }
 

@@ -6,11 +6,14 @@ import io.millrace.client.cluster.TopicImage;
 import io.millrace.client.consume.Distance;
 import io.millrace.client.consume.FetchSession;
 import io.millrace.client.consume.RecordSink;
+import io.millrace.replay.Bookmarks;
 import io.millrace.replay.Bound;
+import io.millrace.replay.CompactionGaps;
 import io.millrace.replay.ReplayPlan;
 import io.millrace.replay.ReplayPlanner;
 import io.millrace.replay.Span;
 import io.millrace.v1.Mark;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -41,8 +44,10 @@ final class Replayer {
     private final ByteString claimant;
     private final ByteString topicId;
     private final AddedPartitions added;
-    private final Bookmark end;
     private final @Nullable ReplayReport report;
+    private final ReplayPlan plan;
+    private List<Span> longer = List.of();
+    private Bookmark end;
     private List<String> warnings;
 
     /** The positions at the start of the last poll, unless they were reported since. */
@@ -77,10 +82,10 @@ final class Replayer {
         List<Integer> numbers = replay.partitions.isEmpty()
                 ? IntStream.range(0, planner.partitionCount()).boxed().toList()
                 : replay.partitions;
-        Map<TopicPartition, ClaimedPosition> claims = replay.group != null && replay.from instanceof Bound.Point start
+        Map<TopicPartition, Claim> claims = replay.group != null && replay.from instanceof Bound.Point start
                 ? positions.claim(replay.group, claimant, partitions(replay.topic, numbers), start.point())
                 : Map.of();
-        ReplayPlan plan = planner.plan(
+        this.plan = planner.plan(
                 numbers,
                 start(replay.from, numbers, claims),
                 replay.follows ? null : Objects.requireNonNullElse(replay.to, Bound.END));
@@ -112,6 +117,7 @@ final class Replayer {
                 topic.id(),
                 topic.partitionCount(),
                 config.isolation() == ConsumerConfig.Isolation.READ_UNCOMMITTED,
+                InstantSource.system(),
                 (numbers, query) -> {
                     List<TopicPartition> partitions = partitions(topic.name(), numbers);
                     return partitions.stream()
@@ -125,15 +131,16 @@ final class Replayer {
     }
 
     /** A start offset is not looked up, so that its fetch applies {@code out.of.range}, as after a seek. */
-    private static Bound start(Bound from, List<Integer> numbers, Map<TopicPartition, ClaimedPosition> claims) {
-        Map<Integer, Long> offsets = new HashMap<>();
+    private static Bound start(Bound from, List<Integer> numbers, Map<TopicPartition, Claim> claims) {
+        Map<Integer, Mark> marks = new HashMap<>();
         if (!claims.isEmpty()) {
-            claims.forEach((partition, claim) -> offsets.put(partition.partition(), claim.position()));
-            return new Bound.Committed(offsets);
+            claims.forEach((partition, claim) -> marks.put(partition.partition(), claim.mark()));
+            return new Bound.Committed(marks);
         }
         if (from instanceof Bound.Point at && at.point().hasOffset()) {
-            numbers.forEach(number -> offsets.put(number, at.point().getOffset()));
-            return new Bound.Marks(Bookmark.of(offsets).message);
+            Mark first = CompactionGaps.marked(Bookmarks.mark(at.point().getOffset(), -1), CompactionGaps.UNREAD);
+            numbers.forEach(number -> marks.put(number, first));
+            return new Bound.Marks(Bookmarks.of(ByteString.EMPTY, marks));
         }
         return from;
     }
@@ -244,7 +251,7 @@ final class Replayer {
                 claimant,
                 fresh.stream().collect(Collectors.toMap(each -> each, each -> 0L)),
                 CHECK_NANOS,
-                (each, claim) -> consumer.add(each, topicId, Span.endless(each.partition(), claim.position()), claim),
+                (each, claim) -> consumer.add(each, topicId, claim.endless(each.partition()), claim),
                 (each, why) -> refusals.add(why));
         if (open != null && !open.code().isRetryable() && !(open instanceof IndeterminateException)) {
             refusals.add(open);
@@ -263,6 +270,12 @@ final class Replayer {
         Distance distance = session.distance();
         if (distance.startHasRisen() && !warnings.contains(ReplayPlan.START_HAS_RISEN)) {
             warn(ReplayPlan.START_HAS_RISEN);
+        }
+        // After the distance, so that the end of a replay that is caught up is final.
+        List<Span> moved = session.longerSpans();
+        if (!moved.equals(longer)) {
+            longer = moved;
+            end = new Bookmark(plan.end(moved));
         }
         return new ReplayProgress(
                 distance.total() - distance.remaining(), distance.total(), distance.isCaughtUp(), end, warnings);

@@ -106,7 +106,7 @@ final class TransactionInput implements AutoCloseable {
         starts.keySet().retainAll(consumer.assignment());
         starts.forEach((partition, start) -> {
             if (consumer.position(partition) != start) {
-                consumer.seek(partition, start);
+                consumer.moveTo(partition, start);
             }
         });
     }

@@ -74,7 +74,7 @@ public final class Transformation {
         } finally {
             open.forEach((partition, records) -> {
                 if (!records.isEmpty()) {
-                    consumer.seek(partition, records.getFirst().offset());
+                    consumer.moveTo(partition, records.getFirst().offset());
                 }
             });
         }
@@ -129,7 +129,7 @@ public final class Transformation {
             }
             // An earlier request with an unknown result has been stored after all.
             int committed = count - records.size();
-            consumer.seek(partition, position(partition));
+            consumer.moveTo(partition, position(partition));
             records.clear();
             return committed;
         }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.collect.ImmutableList;
+import com.google.common.collect.Streams;
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
@@ -15,6 +16,7 @@ import io.millrace.broker.fixture.TestCluster;
 import io.millrace.broker.fixture.UniqueName;
 import io.millrace.client.Bookmark;
 import io.millrace.client.Consumer;
+import io.millrace.client.ConsumerConfig;
 import io.millrace.client.FencedException;
 import io.millrace.client.GroupPosition;
 import io.millrace.client.GroupScope;
@@ -27,6 +29,8 @@ import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.Replay;
 import io.millrace.client.StartAt;
+import io.millrace.client.Subscription;
+import io.millrace.client.TopicPartition;
 import io.millrace.client.Transactions;
 import io.millrace.it.cluster.CliTool;
 import io.millrace.replay.Bookmarks;
@@ -49,9 +53,12 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -130,13 +137,17 @@ final class ReplaysTest {
 
     /** The polls would wait for longer than the test lasts, if the end did not wake them. */
     private List<String> replay(Replay replay) {
-        List<String> values = new ArrayList<>();
         try (Consumer consumer = client.newConsumer()) {
             consumer.replay(replay);
-            do {
-                consumer.poll(Duration.ofHours(1)).forEach(each -> values.add(new String(each.value(), UTF_8)));
-            } while (!consumer.progress().isCaughtUp());
+            return rest(consumer);
         }
+    }
+
+    private static List<String> rest(Consumer consumer) {
+        List<String> values = new ArrayList<>();
+        do {
+            consumer.poll(Duration.ofHours(1)).forEach(each -> values.add(new String(each.value(), UTF_8)));
+        } while (!consumer.progress().isCaughtUp());
         return values;
     }
 
@@ -307,18 +318,133 @@ final class ReplaysTest {
     }
 
     @Test
-    void endsAmongCompactedRecords() throws IOException {
+    void aRangeInsideTheLogEndsAmongCompactedRecordsWithAWarning() {
+        Stream.of("a", "b", "c", "c", "c").forEach(key -> put(key, key));
+        compactUntil("a", "b", "c");
+        ReadRequest.Builder request = fromStart().setTo(StartPoint.newBuilder().setOffset(3));
+        request.getBaseBuilder().addPartitions(0).getFromBuilder().setOffset(1);
+        String options = "--partition 0 --from offset:1 --to offset:3";
+
+        assertRange(
+                Replay.of(topic).partitions(List.of(0)).from(StartAt.offset(1)).to(StartAt.offset(3)),
+                request,
+                options,
+                "b");
+        assertThat(consume(options).err()).contains("warning", "compaction has replaced");
+    }
+
+    private void put(String key, @Nullable String value) {
+        producer.send(ProducerRecord.of(topic, key.getBytes(UTF_8), value == null ? null : value.getBytes(UTF_8))
+                        .toPartition(0))
+                .join();
+    }
+
+    private void compactUntil(String... values) {
         client.admin()
                 .alterTopicConfig(
-                        topic, Map.of("cleanup.policy", "compact", "max.compaction.lag.millis", "1000"), List.of());
-        Stream.of("a", "b").forEach(key -> producer.send(record(0, key)).join());
-        var end = merged(read(whole()));
-        Stream.of("b", "b").forEach(key -> producer.send(record(0, key)).join());
-        await().atMost(Duration.ofSeconds(90))
-                .pollInterval(Duration.ofMillis(500))
-                .until(() -> replay(Replay.of(topic)).size() == 2);
-        assertRange(
-                Replay.of(topic).to(forJava(end)), fromStart().setToMarks(end), "--to bookmark:" + stored(end), "a");
+                        topic,
+                        Map.of(
+                                "cleanup.policy",
+                                "compact",
+                                "max.compaction.lag.millis",
+                                "0",
+                                "delete.retention.millis",
+                                "0"),
+                        List.of());
+        await().atMost(Duration.ofMinutes(1))
+                .untilAsserted(() -> assertThat(values(read(whole()))).containsExactly(values));
+    }
+
+    @Test
+    void aReaderThatHasMissedADeletionFailsAndOneThatBeganLaterResumes() throws IOException {
+        put("ada", "active");
+        put("bob", "active");
+        var early = merged(read(whole()));
+        String group = "--group " + topic;
+        assertThat(consume(group).lines()).hasSize(2);
+        put("eve", "first");
+        put("ada", null);
+        put("bob", "away");
+
+        compactUntil("first", "away");
+
+        assertRefused(
+                Replay.of(topic).from(forJava(early)),
+                whole().setResume(early),
+                "--from bookmark:" + stored(early),
+                ErrorCode.OFFSET_OUT_OF_RANGE);
+        assertThat(consume(group).err()).contains("removed tombstones", "--skip-lost");
+        assertThat(cli.run("group", "explain", topic).out()).contains("Tombstones from offset 2 on were removed");
+        ReadRequest.Builder shared = fromStart().setShared(true);
+        shared.getBaseBuilder().setGroup(topic);
+        try (Context.CancellableContext call = Context.current().withCancellation()) {
+            call.run(() -> assertThat(Streams.stream(cluster.broker(2).fetch().read(shared.build()))
+                            .flatMap(each -> each.getWarningsList().stream())
+                            .findFirst())
+                    .get()
+                    .asString()
+                    .contains("Partition 0 is stopped", "removed tombstones"));
+        }
+        Queue<Long> handled = new ConcurrentLinkedQueue<>();
+        try (Subscription subscription =
+                client.subscribe(topic).group(topic).handle(each -> handled.add(each.offset()))) {
+            await().atMost(Duration.ofMinutes(1))
+                    .untilAsserted(() -> assertThat(subscription.stoppedPartitions())
+                            .containsOnlyKeys(new TopicPartition(topic, 0)));
+        }
+        assertThat(handled).isEmpty();
+        assertThat(consume("--skip-lost --from bookmark:" + stored(early)).lines())
+                .containsExactly("first", "away");
+
+        Path file = directory.resolve("later");
+        for (String store : List.of("--bookmark " + file, group + "-later")) {
+            assertThat(consume(store + " --max 1").lines()).as(store).containsExactly("first");
+            assertThat(consume(store).lines()).as(store).containsExactly("away");
+        }
+        assertThat(consume("--partition 0 --from offset:1").lines()).containsExactly("first", "away");
+    }
+
+    @Test
+    void aReplayThatCompactionOvertakesReadsOnToTheNewValuesUnlessItsEndIsFixed() throws IOException {
+        put("ada", "old");
+        put("bob", "kept");
+        var end = read(whole()).get(0).getEnd();
+        try (Consumer consumer = client.newConsumer()) {
+            consumer.replay(Replay.of(topic));
+            put("ada", "new");
+            compactUntil("kept", "new");
+
+            assertThat(rest(consumer)).containsExactly("kept", "new");
+            assertThat(consumer.progress().end().offsets()).containsEntry(0, 3L);
+        }
+        String to = "--to bookmark:" + stored(end);
+        assertRefused(
+                Replay.of(topic).to(forJava(end)), fromStart().setToMarks(end), to, ErrorCode.OFFSET_OUT_OF_RANGE);
+        assertThat(consume(to + " --skip-lost").lines()).containsExactly("kept");
+        ConsumerConfig lenient = client.config().consumer().toBuilder()
+                .outOfRange(ConsumerConfig.OutOfRange.START)
+                .build();
+        try (Consumer consumer = client.newConsumer(lenient)) {
+            consumer.replay(Replay.of(topic).to(forJava(end)));
+            assertThat(rest(consumer)).containsExactly("kept");
+        }
+    }
+
+    @Test
+    void warnsIfTheEndIsInTheFutureOrBeforeAnOpenTransaction() {
+        write(0, 2);
+        assertThat(consume("--to time:2999-01-01").err()).contains("warning", "in the future");
+        assertThat(consume("").err()).doesNotContain("warning");
+        client.transactions(topic).run(transaction -> {
+            transaction.send(record(0, "open"));
+            transaction.flush();
+            write(2, 3);
+            assertThat(consume("").err()).contains("warning", "ends before an open transaction in partition 0");
+            assertThat(read(whole()).get(0).getWarningsList())
+                    .singleElement()
+                    .asString()
+                    .contains("ends before an open transaction");
+        });
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.client.Consumer;
+import io.millrace.client.ConsumerConfig;
 import io.millrace.client.ConsumerRecord;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
@@ -196,7 +197,11 @@ class CleaningKillIT {
     /** The last offset of each key. */
     private static Map<String, Long> read(MillraceClient client) {
         Map<String, Long> found = new HashMap<>();
-        try (Consumer consumer = client.newConsumer()) {
+        // Tombstones wait only for a second, so they can expire during the read.
+        ConsumerConfig config = client.config().consumer().toBuilder()
+                .outOfRange(ConsumerConfig.OutOfRange.START)
+                .build();
+        try (Consumer consumer = client.newConsumer(config)) {
             consumer.assign(TOPIC);
             Map<TopicPartition, Long> ends = consumer.endOffsets(consumer.assignment());
             while (ends.entrySet().stream().anyMatch(end -> consumer.position(end.getKey()) < end.getValue())) {

@@ -14,6 +14,7 @@ import io.millrace.record.BatchFilter;
 import io.millrace.replication.shard.StoredBatches;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.AdminServiceGrpc;
+import io.millrace.v1.Compacted;
 import io.millrace.v1.EraseRecordsRequest;
 import io.millrace.v1.RecordPlace;
 import java.net.InetAddress;
@@ -138,7 +139,8 @@ class GapTest {
         StoredBatches.Stored stored = Objects.requireNonNull(batches.next(place.id(), offset, offset + 1));
         var gap = new StoredBatches.Remainder(
                 offset, offset, 1, 0, BatchFilter.gap(offset, offset, stored.leaderEpoch()));
-        assertThat(batches.replace(place.id(), List.of(stored.row()), gap)).isTrue();
+        assertThat(batches.replace(place.id(), List.of(stored.row()), gap, Compacted.getDefaultInstance()))
+                .isTrue();
     }
 
     @Test

@@ -21,7 +21,7 @@ public enum ErrorCode {
     OFFSET_OUT_OF_RANGE(
             9,
             Retry.NEVER,
-            "The offset is below the log start or above the log end, or the log was truncated before it; the error contains the valid range."),
+            "The offset is below the log start or above the log end, the log was truncated before it, or compaction has removed records that the reader needs; the error contains the valid range."),
     BATCH_TOO_LARGE(10, Retry.NEVER, "The record batch exceeds the maximum size."),
     CORRUPT_BATCH(11, Retry.NEVER, "The record batch failed its CRC check."),
     UNSUPPORTED_BATCH_FORMAT(12, Retry.NEVER, "The record batch is not in format v2 (magic 2)."),

@@ -54,6 +54,14 @@ public record Fault(
         return detail instanceof OffsetRange range && range.lostFrom() < range.lostTo() && range.lostTo() == offset;
     }
 
+    /**
+     * Returns whether the broker's log ends before an offset that a broker has shown to exist, without a truncation. That
+     * broker was the leader until recently, so a retry can succeed.
+     */
+    public boolean isOldNews(long offset, long knownEnd) {
+        return endsBefore(offset) && !isTruncationAt(offset) && offset <= knownEnd;
+    }
+
     /** Additional data of an error. */
     public sealed interface Detail permits LimitHit, OffsetRange, Owner, CorruptRange, Leader {}
 

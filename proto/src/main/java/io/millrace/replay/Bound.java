@@ -1,6 +1,7 @@
 package io.millrace.replay;
 
 import io.millrace.v1.Bookmark;
+import io.millrace.v1.Mark;
 import io.millrace.v1.StartPoint;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -23,5 +24,5 @@ public sealed interface Bound {
     record Marks(Bookmark bookmark) implements Bound {}
 
     /** The committed offsets of a group, by partition. A group that is beyond the end has nothing to read. */
-    record Committed(Map<Integer, Long> offsets) implements Bound {}
+    record Committed(Map<Integer, Mark> marks) implements Bound {}
 }

@@ -20,8 +20,14 @@ public record ReplayPlan(ByteString topicId, List<Span> spans, List<String> warn
 
     /** Returns where the replay is caught up. */
     public Bookmark end() {
+        return end(List.of());
+    }
+
+    /** Returns where the replay is caught up, after compaction has moved the ends of some of its spans. */
+    public Bookmark end(List<Span> moved) {
         Map<Integer, Mark> marks = new HashMap<>();
         spans.forEach(span -> marks.put(span.partition(), span.end()));
+        moved.forEach(span -> marks.put(span.partition(), span.end()));
         return Bookmarks.of(topicId, marks);
     }
 }

@@ -3,11 +3,14 @@ package io.millrace.replay;
 import com.google.protobuf.ByteString;
 import io.millrace.error.FaultException;
 import io.millrace.protocol.Faults;
+import io.millrace.replay.Span.Goal;
+import io.millrace.v1.Horizon;
 import io.millrace.v1.Mark;
 import io.millrace.v1.OffsetAnswer;
 import io.millrace.v1.OffsetQuery;
 import io.millrace.v1.StartPoint;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -24,7 +27,12 @@ import org.jspecify.annotations.Nullable;
  * @param readsUncommitted whether the end is the log end, instead of the last stable offset
  */
 public record ReplayPlanner(
-        String topic, ByteString topicId, int partitionCount, boolean readsUncommitted, Lookup lookup) {
+        String topic,
+        ByteString topicId,
+        int partitionCount,
+        boolean readsUncommitted,
+        InstantSource clock,
+        Lookup lookup) {
     /** Calls ListOffsets at the leaders. */
     public interface Lookup {
         /** Returns one answer for each partition, in their order, or throws the first error. */
@@ -65,11 +73,27 @@ public record ReplayPlanner(
         List<Mark> ends = ends(partitions, to == null ? Bound.END : to, times != null, logs);
         List<Span> spans = new ArrayList<>();
         List<Integer> unstable = new ArrayList<>();
+        List<Integer> withheld = new ArrayList<>();
+        List<Integer> incomplete = new ArrayList<>();
         for (int i = 0; i < partitions.size(); i++) {
             int partition = partitions.get(i);
             OffsetAnswer log = logs.get(i);
             Start start = starts.get(i);
-            Span span = span(partition, log, from, start.mark(), to, ends.get(i), times != null);
+            Mark first = withHorizon(start.mark(), from, log);
+            Span span = span(partition, log, from, first, to, ends.get(i), times != null)
+                    .with(goal(start.mark(), from, to, times != null, log));
+            if (isPresentEnd(to)) {
+                span = span.endingAt(CompactionGaps.marked(span.to(), CompactionGaps.horizon(log.getCompacted())));
+            }
+            if (span.goal() == Goal.DELETIONS
+                    && CompactionGaps.across(
+                                    log.getCompacted(),
+                                    first.getHorizon(),
+                                    span.from().getNext(),
+                                    span.to().getNext())
+                            != null) {
+                incomplete.add(partition);
+            }
             spans.add(span.with(
                     times != null && from instanceof Bound.Marks marks
                             ? times.after(
@@ -77,14 +101,55 @@ public record ReplayPlanner(
                                     span.from().getNext())
                             : times,
                     start.hasDeleted()));
-            if (!readsUncommitted
-                    && log.getOffset() < log.getLogEnd()
-                    && span.to().getNext()
-                            > Math.max(log.getOffset(), span.from().getNext())) {
-                unstable.add(partition);
+            if (!readsUncommitted && log.getOffset() < log.getLogEnd()) {
+                if (span.to().getNext() > Math.max(log.getOffset(), span.from().getNext())) {
+                    unstable.add(partition);
+                } else if (to != null && isPresentEnd(to) && span.to().getNext() < log.getLogEnd()) {
+                    withheld.add(partition);
+                }
             }
         }
-        return new ReplayPlan(topicId, spans, warnings(unstable));
+        List<String> warnings = new ArrayList<>();
+        warn(warnings, unstable, "waits until an open transaction ends in %s.");
+        warn(
+                warnings,
+                withheld,
+                "ends before an open transaction in %s. It lacks the records behind that transaction, also committed ones.");
+        warn(warnings, incomplete, "lacks records that compaction has replaced by ones after its end in %s.");
+        Long endMillis = Bound.millis(to);
+        if (endMillis != null && endMillis > clock.millis()) {
+            warnings.add("The replay of topic " + topic + " ends at " + Instant.ofEpochMilli(endMillis)
+                    + ", which is in the future. It does not wait for records that are written after its start.");
+        }
+        return new ReplayPlan(topicId, spans, warnings);
+    }
+
+    private static boolean isPresentEnd(@Nullable Bound to) {
+        return to == null || (to instanceof Bound.Point at && at.point().hasEnd());
+    }
+
+    /** A replay that begins inside the log builds no state, because it has never had the earlier keys. */
+    private static Goal goal(Mark first, Bound from, @Nullable Bound to, boolean filters, OffsetAnswer log) {
+        if (filters) {
+            return Goal.DELETIONS;
+        }
+        if (isPresentEnd(to)) {
+            return Goal.PRESENT_STATE;
+        }
+        boolean begins = from instanceof Bound.Point || first.getHorizon().getUnread();
+        return Bound.millis(from) != null || (begins && first.getNext() > log.getLogStart())
+                ? Goal.DELETIONS
+                : Goal.STATE_AT_END;
+    }
+
+    /** Gives the first mark of a replay the horizon of its reader. */
+    private static Mark withHorizon(Mark first, Bound from, OffsetAnswer log) {
+        Horizon horizon = first.getHorizon();
+        if (from instanceof Bound.Point at) {
+            // A reader from the end follows the changes of a state that it has from elsewhere.
+            horizon = at.point().hasEnd() ? CompactionGaps.horizon(log.getCompacted()) : CompactionGaps.UNREAD;
+        }
+        return CompactionGaps.marked(first, log.hasCompacted() ? horizon : Horizon.getDefaultInstance());
     }
 
     /** The offset of a time does not depend on which transactions are open. */
@@ -97,12 +162,12 @@ public record ReplayPlanner(
                         .build());
     }
 
-    private List<String> warnings(List<Integer> unstable) {
-        return unstable.isEmpty()
-                ? List.of()
-                : List.of("The replay of topic " + topic + " waits until an open transaction ends in partition "
-                        + unstable.get(0) + (unstable.size() > 1 ? " and " + (unstable.size() - 1) + " more" : "")
-                        + ".");
+    private void warn(List<String> warnings, List<Integer> partitions, String predicate) {
+        if (!partitions.isEmpty()) {
+            String where = "partition " + partitions.get(0)
+                    + (partitions.size() > 1 ? " and " + (partitions.size() - 1) + " more" : "");
+            warnings.add("The replay of topic " + topic + " " + predicate.replace("%s", where));
+        }
     }
 
     private List<OffsetAnswer> find(List<Integer> partitions, Bound bound, List<OffsetAnswer> logs) {
@@ -129,7 +194,14 @@ public record ReplayPlanner(
             }
             // A truncated mark stays where it is, so that its fetch reports the truncation.
             if (earlier != null && earlier.getOffset() < mark.getNext() && !isTruncated(partition, mark, logs.get(i))) {
-                mark = Bookmarks.mark(earlier.getOffset(), Bookmarks.epoch(mark));
+                mark = CompactionGaps.marked(
+                        Bookmarks.mark(earlier.getOffset(), Bookmarks.epoch(mark)), mark.getHorizon());
+            }
+            // A program builds its state again by setting a mark to the log start, without an epoch.
+            if (from instanceof Bound.Marks
+                    && !mark.hasLastEpoch()
+                    && mark.getNext() <= logs.get(i).getLogStart()) {
+                mark = CompactionGaps.marked(mark, CompactionGaps.UNREAD);
             }
             starts.add(new Start(withEpoch(mark, logs.get(i)), false));
         }
@@ -199,7 +271,7 @@ public record ReplayPlanner(
             return Bookmarks.resumeAt(marks.bookmark(), partition);
         }
         if (bound instanceof Bound.Committed committed) {
-            return Bookmarks.mark(Objects.requireNonNull(committed.offsets().get(partition)), -1);
+            return Objects.requireNonNull(committed.marks().get(partition));
         }
         return ((Bound.Point) bound).point().hasStart() ? Bookmarks.START : Bookmarks.mark(found.getOffset(), -1);
     }
@@ -217,8 +289,7 @@ public record ReplayPlanner(
     private Span span(
             int partition, OffsetAnswer log, Bound from, Mark first, @Nullable Bound to, Mark last, boolean filters) {
         boolean stops = to != null;
-        boolean isPresentEnd =
-                to == null || (to instanceof Bound.Point at && at.point().hasEnd());
+        boolean isPresentEnd = isPresentEnd(to);
         Mark logStart = withEpoch(Bookmarks.mark(log.getLogStart(), -1), log);
         Mark start = first.hasNext() ? first : logStart;
         if (to instanceof Bound.Marks marks && !marks.bookmark().containsMarks(partition)) {
@@ -238,11 +309,11 @@ public record ReplayPlanner(
         }
         boolean isStored = from instanceof Bound.Marks && first.hasNext();
         if (start.getNext() == end.getNext() || (isStored && start.getNext() > log.getLogEnd())) {
-            return new Span(partition, start, false, end, stops, isStored && mayBeLost(start, log));
+            return new Span(partition, start, false, end, stops, isStored && needsFetch(start, log));
         }
         // An end time with a filter only says where the search for records can stop.
         if (isPresentEnd || from instanceof Bound.Committed || (filters && Bound.millis(to) != null)) {
-            return new Span(partition, start, false, start, stops, isStored && mayBeLost(start, log));
+            return new Span(partition, start, false, start, stops, isStored && needsFetch(start, log));
         }
         if (!first.hasNext() || (Bound.millis(from) != null && start.getNext() <= log.getLogStart())) {
             return new Span(partition, end, false, end, true, false); // The whole range has expired.
@@ -254,6 +325,12 @@ public record ReplayPlanner(
     /** Returns whether the log may have lost the records before a mark. */
     private static boolean mayBeLost(Mark mark, OffsetAnswer log) {
         return mark.getNext() > log.getOffset() || Bookmarks.epoch(mark) < log.getLeaderEpoch();
+    }
+
+    /** Returns whether a fetch at a stored mark can fail, although there is nothing to read. */
+    private static boolean needsFetch(Mark mark, OffsetAnswer log) {
+        return mayBeLost(mark, log)
+                || CompactionGaps.missesDeletions(log.getCompacted(), mark.getHorizon(), mark.getNext());
     }
 
     private static FaultException endBeforeStart(String resource, Object start, Object end) {

@@ -4,6 +4,7 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.record.BatchHeader;
 import io.millrace.record.BatchReader;
+import io.millrace.v1.Horizon;
 import io.millrace.v1.Mark;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -26,18 +27,45 @@ public record Span(
         boolean stops,
         boolean needsFetch,
         @Nullable TimeFilter times,
-        boolean hasDeleted) {
+        boolean hasDeleted,
+        Goal goal) {
+    /** What a reader of a compacted partition must get. */
+    public enum Goal {
+        /** The state at the end of the span. The reader fails if compaction has removed it. */
+        STATE_AT_END,
+        /** A state that is not older than the start of the replay. The end moves if compaction removes the state there. */
+        PRESENT_STATE,
+        /** The deletion of each key that it has received. The other goals include this one. */
+        DELETIONS,
+        /** Only the records that are left, as in a search. */
+        RECORDS
+    }
+
     public Span(int partition, Mark from, boolean isFromStart, Mark to, boolean stops, boolean needsFetch) {
-        this(partition, from, isFromStart, to, stops, needsFetch, null, false);
+        this(partition, from, isFromStart, to, stops, needsFetch, null, false, Goal.DELETIONS);
     }
 
     Span with(@Nullable TimeFilter filter, boolean lacksRecords) {
-        return new Span(partition, from, isFromStart, to, stops, needsFetch, filter, lacksRecords);
+        return new Span(partition, from, isFromStart, to, stops, needsFetch, filter, lacksRecords, goal);
+    }
+
+    public Span with(Goal other) {
+        return new Span(partition, from, isFromStart, to, stops, needsFetch, times, hasDeleted, other);
+    }
+
+    Span endingAt(Mark end) {
+        return new Span(partition, from, isFromStart, end, stops, needsFetch, times, hasDeleted, goal);
     }
 
     /** Returns a span without an end, which is caught up from the beginning. */
     public static Span endless(int partition, long from) {
-        return new Span(partition, Bookmarks.mark(from, -1), false, Bookmarks.mark(0, -1), false, false);
+        return endless(partition, from, CompactionGaps.UNREAD);
+    }
+
+    /** Returns such a span for a reader that continues the work of another one. */
+    public static Span endless(int partition, long from, Horizon horizon) {
+        Mark start = CompactionGaps.marked(Bookmarks.mark(from, -1), horizon);
+        return new Span(partition, start, false, Bookmarks.mark(0, -1), false, false);
     }
 
     /** Returns such a span from the log start. */
@@ -58,7 +86,7 @@ public record Span(
     }
 
     /** Returns the mark at which another replay ends as this one does. */
-    Mark end() {
+    public Mark end() {
         Mark.Builder end = to.toBuilder().clearTimes();
         if (times != null) {
             end.setTimes(times.at(to.getNext()).toBuilder().clearEarlier());

@@ -108,10 +108,12 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
                 "To use the existing topic, run 'topic create' with --if-not-exists, or 'queue create'"
                         + " without --create-topic.";
             case OFFSET_OUT_OF_RANGE ->
-                failure instanceof OffsetOutOfRangeException range && range.lostFrom() == range.lostTo()
-                        ? "Show the available offsets with 'millrace topic describe TOPIC'."
-                        : "Show the available offsets with 'millrace topic describe TOPIC'. With a bookmark, a group or a start time,"
-                                + " add --skip-lost to 'millrace consume'. Otherwise, use --from start to read from the earliest offset.";
+                text(failure).contains("Compaction ")
+                        ? "To continue in spite of the gap, add --skip-lost to 'millrace consume'."
+                        : failure instanceof OffsetOutOfRangeException range && range.lostFrom() == range.lostTo()
+                                ? "Show the available offsets with 'millrace topic describe TOPIC'."
+                                : "Show the available offsets with 'millrace topic describe TOPIC'. With a bookmark, a group or a start time,"
+                                        + " add --skip-lost to 'millrace consume'. Otherwise, use --from start to read from the earliest offset.";
             case SHARD_UNAVAILABLE -> isOfConnection(failure) ? unreached(text(failure), bootstrap) : "";
             case DEADLINE_EXCEEDED, NOT_LEADER, STOPPING -> unreached(text(failure), bootstrap);
             case UNAUTHENTICATED ->

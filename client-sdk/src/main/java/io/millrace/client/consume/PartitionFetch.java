@@ -7,6 +7,7 @@ import io.millrace.member.PartitionId;
 import io.millrace.replay.Bookmarks;
 import io.millrace.replay.ReadCursor;
 import io.millrace.replay.Span;
+import io.millrace.v1.FetchResult;
 import io.millrace.v1.GroupFence;
 import io.millrace.v1.Mark;
 import java.util.Comparator;
@@ -111,6 +112,21 @@ final class PartitionFetch {
         cursor.checked();
     }
 
+    /** As {@link ReadCursor#check}. */
+    @Nullable
+    Fault check(FetchResult result) {
+        return cursor.check(id.topic(), fetchOffset, result);
+    }
+
+    /** Lets the reader continue at an offset, in spite of the fault that {@link #check} has returned. */
+    void acceptGap(long offset) {
+        cursor.acceptGap(offset < position());
+    }
+
+    boolean endHasMoved() {
+        return cursor.endHasMoved();
+    }
+
     /** A replay stores the offset of its start, so that it reports records that expire before it resumes. */
     Mark mark() {
         return cursor.isAtStart() && replayedTopicId == null ? Bookmarks.START : cursor.mark();
@@ -147,6 +163,23 @@ final class PartitionFetch {
      * @param ofTopic the ID of the topic to which the mark belongs; empty: the one that has the name now
      */
     void seek(Mark mark, ByteString ofTopic) {
+        move(mark, ofTopic);
+        cursor.resume(mark.getHorizon());
+    }
+
+    /**
+     * Moves to an offset, at most to the stop, and keeps the horizon.
+     *
+     * @param acceptsGap whether this is the application's answer to a failure
+     */
+    void seek(long offset, boolean acceptsGap) {
+        if (acceptsGap && failure != null) {
+            acceptGap(offset);
+        }
+        move(Bookmarks.mark(offset, -1), ByteString.EMPTY);
+    }
+
+    private void move(Mark mark, ByteString ofTopic) {
         boolean lacksEpoch = Bookmarks.epoch(mark) < 0 && mark.hasNext();
         cursor.seek(mark.getNext(), lacksEpoch ? epochAfter(failure, mark.getNext()) : Bookmarks.epoch(mark));
         if (!mark.hasNext()) {

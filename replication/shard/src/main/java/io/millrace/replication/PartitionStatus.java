@@ -1,6 +1,7 @@
 package io.millrace.replication;
 
 import io.millrace.replication.state.PartitionId;
+import io.millrace.v1.Compacted;
 
 /**
  * The state of a partition as of the last applied entry.
@@ -15,6 +16,7 @@ import io.millrace.replication.state.PartitionId;
  * @param maxTimestamp the largest timestamp that a record had; -1: none yet
  * @param backlogEnd the last stable offset without trailing markers: queue lengths count up to it
  * @param markersEnd offset after the newest transaction marker; 0: there is none
+ * @param compacted what was removed from a compacted topic
  */
 public record PartitionStatus(
         PartitionId id,
@@ -27,4 +29,5 @@ public record PartitionStatus(
         int leaderEpoch,
         long maxTimestamp,
         long backlogEnd,
-        long markersEnd) {}
+        long markersEnd,
+        Compacted compacted) {}

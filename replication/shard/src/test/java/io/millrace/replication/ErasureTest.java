@@ -23,6 +23,7 @@ import io.millrace.storage.index.ExtentRow;
 import io.millrace.testing.ByteSearch;
 import io.millrace.testing.ManualTime;
 import io.millrace.time.Time;
+import io.millrace.v1.Compacted;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -179,7 +180,8 @@ class ErasureTest {
         assertThat(stored.replace(
                         P0,
                         extents,
-                        new StoredBatches.Remainder(0, keys.length - 1L, keys.length, keys.length, joined.flip())))
+                        new StoredBatches.Remainder(0, keys.length - 1L, keys.length, keys.length, joined.flip()),
+                        Compacted.getDefaultInstance()))
                 .isTrue();
     }
 

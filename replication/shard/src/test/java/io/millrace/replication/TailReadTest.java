@@ -36,6 +36,7 @@ import io.millrace.storage.index.ExtentRows;
 import io.millrace.storage.index.MemoryPartitionIndex;
 import io.millrace.testing.Seeds;
 import io.millrace.time.Time;
+import io.millrace.v1.Compacted;
 import java.io.ByteArrayOutputStream;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
@@ -177,7 +178,7 @@ class TailReadTest {
         private void erase(PartitionId id, long offset) {
             StoredBatches.Stored extent = rig.shard.batches().next(id, offset, Long.MAX_VALUE);
             if (extent != null) {
-                assertThat(rig.shard.batches().replace(id, List.of(extent.row()), null))
+                assertThat(rig.shard.batches().replace(id, List.of(extent.row()), null, Compacted.getDefaultInstance()))
                         .isTrue();
                 rig.execute(new ShardCommand.OrderErasure());
             }

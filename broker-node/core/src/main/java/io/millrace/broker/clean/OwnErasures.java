@@ -3,6 +3,7 @@ package io.millrace.broker.clean;
 import io.millrace.broker.fetch.KeyPattern;
 import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.host.RatePace;
+import io.millrace.broker.metadata.image.CleanupConfig;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
@@ -21,6 +22,7 @@ import io.millrace.replication.clean.Erasure;
 import io.millrace.replication.clean.Erasure.Step;
 import io.millrace.replication.clean.Erasure.Target;
 import io.millrace.replication.clean.RecordFilter;
+import io.millrace.replication.clean.ReportedErasure;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
@@ -85,7 +87,7 @@ public record OwnErasures(
         long first = Math.max(request.getFrom(), target.key() == null ? target.offset() : 0);
         TextKeyFilter text =
                 request.getIsText() ? textFilter(id, request.getKey().toByteArray()) : null;
-        RecordFilter filter = text == null ? target.filter() : text;
+        RecordFilter filter = reported(id, text == null ? target.filter() : text);
         long until = nanos.getAsLong() + STEP.toNanos();
         RatePace rate = new RatePace(BYTES_PER_SECOND, nanos);
         Pace pace = bytes -> nanos.getAsLong() - until < 0 && rate.take(bytes);
@@ -98,6 +100,13 @@ public record OwnErasures(
                 .setBytes(step.bytes())
                 .setUndecoded(text == null ? "" : text.undecoded())
                 .build();
+    }
+
+    private RecordFilter reported(PartitionId id, RecordFilter filter) {
+        Topic topic = image.get().topic(id.topic());
+        return topic != null && CleanupConfig.informsReaders(image.get(), topic)
+                ? ReportedErasure.ordered(filter)
+                : filter;
     }
 
     private TextKeyFilter textFilter(PartitionId id, byte[] key) {

@@ -49,6 +49,13 @@ public final class Explainer {
         if (!isShare && standing.isOutOfRange()) {
             return plain(Reason.OUT_OF_RANGE, outOfRange(standing));
         }
+        if (!isShare && standing.lag().missesDeletions()) {
+            return plain(
+                    Reason.OUT_OF_RANGE,
+                    "Tombstones from offset " + standing.position() + " on were removed before the group read them, so"
+                            + " it may still have keys that are deleted. Discard its state, and reset the partition to"
+                            + " the start. Kafka's consumers continue without an error.");
+        }
         SeatView seat = partition.seat();
         MemberView owner = seat == null || seat.owner() == null ? null : members.get(seat.owner());
         if (seat != null && owner != null && partition.hasNoCommit()) {

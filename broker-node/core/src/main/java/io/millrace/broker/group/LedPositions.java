@@ -91,7 +91,11 @@ public record LedPositions(Partitions partitions, LongSupplier nanos) {
                 partition.logStart(),
                 partition.logEnd(),
                 new PositionStanding.Lag(
-                        one.lagRecords(), one.lagBytes(), millis, one.isBlocked() ? partition.lastStableOffset() : -1),
+                        one.lagRecords(),
+                        one.lagBytes(),
+                        millis,
+                        one.isBlocked() ? partition.lastStableOffset() : -1,
+                        one.position().missesDeletions(partition.compacted())),
                 one.position().changedAtMicros() == 0
                         ? 0
                         : shard.time().date(one.position().changedAtMicros()),

@@ -173,6 +173,7 @@ final class PositionCalls {
                         .setLagRecords(one.lag().records())
                         .setLagBytes(one.lag().bytes())
                         .setLagMillis(one.lag().millis())
+                        .setMissesDeletions(one.lag().missesDeletions())
                         .setChangedAtMicros(one.changedAtMicros())
                         .setLeaderEpoch(one.commit().leaderEpoch())
                         .setMetadata(one.commit().metadata())
@@ -199,7 +200,8 @@ final class PositionCalls {
                                         one.getLagRecords(),
                                         one.getLagBytes(),
                                         one.getLagMillis(),
-                                        one.hasBlockedAt() ? one.getBlockedAt() : -1),
+                                        one.hasBlockedAt() ? one.getBlockedAt() : -1,
+                                        one.getMissesDeletions()),
                                 one.getChangedAtMicros(),
                                 PositionStanding.NOT_TOLD,
                                 new PositionStanding.Commit(

@@ -124,7 +124,8 @@ public record Positions(
                 status.logStart(),
                 status.logEnd(),
                 offset,
-                Math.max(offset, status.logStart()));
+                Math.max(offset, status.logStart()),
+                claimed.horizon());
     }
 
     private static boolean isChosen(Place place, UUID group) {

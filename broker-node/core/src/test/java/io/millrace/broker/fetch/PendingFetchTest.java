@@ -10,6 +10,7 @@ import io.millrace.replication.Isolation;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.storage.index.ExtentRow;
+import io.millrace.v1.Compacted;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -161,7 +162,8 @@ final class PendingFetchTest extends FetchFixture {
         for (long erased : List.of(10L, 12L)) {
             ExtentRow row = Objects.requireNonNull(shard.batches().next(id, erased, Long.MAX_VALUE))
                     .row();
-            assertThat(shard.batches().replace(id, List.of(row), null)).isTrue();
+            assertThat(shard.batches().replace(id, List.of(row), null, Compacted.getDefaultInstance()))
+                    .isTrue();
         }
 
         for (long erased : List.of(10L, 12L)) {

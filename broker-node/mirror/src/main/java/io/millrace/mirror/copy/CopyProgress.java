@@ -60,7 +60,7 @@ final class CopyProgress {
         safeMillis = isEmpty ? nowMillis : caughtUpMillis;
         if (!isEmpty) {
             if (stored.needsSweep()) {
-                sweep.require(state.logEnd());
+                sweep.require(state.logEnd(), true);
             }
             // The previous leader may have passed a hole, and stopped before it stored its progress.
             passedHole(state.logEnd(), tombstoneMillis, nowMillis);
@@ -111,7 +111,7 @@ final class CopyProgress {
     /** Notes offsets without records below {@code end}. If the copy is late, one of them may have been a tombstone. */
     void passedHole(long end, long tombstoneMillis, long nowMillis) {
         if (nowMillis - safeMillis > tombstoneMillis / 2) {
-            sweep.require(end);
+            sweep.require(end, true);
             holeMillis = nowMillis;
         }
     }
@@ -130,7 +130,7 @@ final class CopyProgress {
         if (end == 0) {
             erasures = count;
         } else {
-            sweep.require(end);
+            sweep.require(end, false);
         }
         return true;
     }

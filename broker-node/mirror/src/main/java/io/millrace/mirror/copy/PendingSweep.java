@@ -8,18 +8,29 @@ import org.jspecify.annotations.Nullable;
  */
 final class PendingSweep {
     private @Nullable Remainder remainder;
+    private boolean mayLackTombstones;
 
     /** The offsets from {@code next} to below {@code end} may have records that the source has deleted. */
     record Remainder(long next, long end) {}
 
-    /** Requires a new sweep of all offsets below {@code end}. */
-    synchronized void require(long end) {
+    /**
+     * Requires a new sweep of all offsets below {@code end}.
+     *
+     * @param isForTombstone false if the only reason is an erasure
+     */
+    synchronized void require(long end, boolean isForTombstone) {
+        mayLackTombstones = isForTombstone || (remainder != null && mayLackTombstones);
         remainder = new Remainder(0, remainder == null ? end : Math.max(end, remainder.end()));
     }
 
     /** Returns null if no sweep is needed. */
     synchronized @Nullable Remainder remainder() {
         return remainder;
+    }
+
+    /** Returns whether a missed tombstone is among the reasons for the sweep. */
+    synchronized boolean mayLackTombstones() {
+        return mayLackTombstones;
     }
 
     /** Records a step of the sweep, unless a new sweep has been required since the step began. */

@@ -1,6 +1,7 @@
 package io.millrace.mirror.copy;
 
 import io.millrace.broker.clean.Erasures;
+import io.millrace.broker.metadata.image.CleanupConfig;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.link.LinkEntry;
 import io.millrace.broker.metadata.routing.Partitions;
@@ -13,6 +14,7 @@ import io.millrace.record.InvalidBatchException;
 import io.millrace.replication.PartitionWatch;
 import io.millrace.replication.clean.Erasure;
 import io.millrace.replication.clean.RecordFilter;
+import io.millrace.replication.clean.ReportedErasure;
 import io.millrace.replication.read.MirrorStatus;
 import io.millrace.replication.reassignment.Rewrites;
 import io.millrace.replication.state.mode.WriteMode;
@@ -180,16 +182,16 @@ final class TombstoneSweeps {
                     return;
                 }
                 RecordOffsets kept = RecordOffsets.of(range.batches());
-                Erasure.Step step = Erasure.step(
-                        place.shard().batches(),
-                        place.id(),
-                        record -> record.offset() >= range.from()
-                                && record.offset() < range.to()
-                                && record.offset() < end
-                                && !kept.contains(record.offset()),
-                        range.from(),
-                        to,
-                        bytes -> true);
+                RecordFilter gone = record -> record.offset() >= range.from()
+                        && record.offset() < range.to()
+                        && record.offset() < end
+                        && !kept.contains(record.offset());
+                if (CleanupConfig.informsReaders(partitions.image(), partition.topic())) {
+                    gone = ReportedErasure.mirrored(
+                            gone, range.bounds().lastStableOffset() - 1, pending.mayLackTombstones());
+                }
+                Erasure.Step step =
+                        Erasure.step(place.shard().batches(), place.id(), gone, range.from(), to, bytes -> true);
                 if (step.records() > 0) {
                     LOG.info(
                             "Removed {} records from {} that its source has deleted", step.records(), place.resource());

@@ -136,6 +136,7 @@ public final class PartitionTable {
                 partition.leaderEpoch(),
                 partition.maxTimestamp(),
                 Math.min(partition.stableEnd(), partition.recordsEnd()),
-                partition.markers().end());
+                partition.markers().end(),
+                partition.compacted());
     }
 }

@@ -7,6 +7,7 @@ import io.millrace.storage.Family;
 import io.millrace.storage.Rows;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
+import io.millrace.v1.Compacted;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -36,8 +37,8 @@ public final class UpcomingExtents implements ObservedTransaction.Copy {
     private int extents;
     private boolean isCleared;
 
-    /** Consecutive extents of a partition, and all its epochs. */
-    public record Loaded(List<ExtentRow> rows, List<EpochStart> epochs) {}
+    /** Consecutive extents of a partition, all its epochs, and what had been removed from it. */
+    public record Loaded(List<ExtentRow> rows, List<EpochStart> epochs, Compacted compacted) {}
 
     /** The place of a partition's rows. Compared by identity. */
     public static final class Window {
@@ -63,14 +64,17 @@ public final class UpcomingExtents implements ObservedTransaction.Copy {
          *
          * @param view of the index, taken after the window was opened
          */
-        public @Nullable Loaded load(Rows view, int handle, List<EpochStart> epochs) {
+        public @Nullable Loaded load(Rows view, Partition partition, List<EpochStart> epochs) {
             if (size == 0) {
                 return null;
             }
             List<ExtentRow> rows = new ArrayList<>(size);
             ExtentRows.scan(
-                    view, handle, from, row -> row.baseOffset() < logEnd && rows.add(row) && rows.size() < size);
-            loaded = new Loaded(rows, epochs);
+                    view,
+                    partition.handle(),
+                    from,
+                    row -> row.baseOffset() < logEnd && rows.add(row) && rows.size() < size);
+            loaded = new Loaded(rows, epochs, partition.compacted());
             grow(rows, Math.min(MAX_WINDOW_EXTENTS, 2 * rows.size()));
             return loaded;
         }

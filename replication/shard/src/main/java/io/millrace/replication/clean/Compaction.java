@@ -14,6 +14,7 @@ import io.millrace.replication.state.Cleaning;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.storage.clean.Pace;
+import io.millrace.v1.Compacted;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -49,8 +50,19 @@ public record Compaction(StoredBatches stored, PartitionId partition, Rules rule
      * @param maxLagMillis a new round begins this long after the last one, however few records are new
      * @param deleteRetentionMillis minimum time for which a tombstone is kept
      * @param joins whether small extents of different age may be joined; false if records expire
+     * @param informsReaders whether the partition stores what was removed, which needs formats 5
      */
-    public record Rules(long minLagMillis, long maxLagMillis, long deleteRetentionMillis, boolean joins) {}
+    public record Rules(
+            long minLagMillis, long maxLagMillis, long deleteRetentionMillis, boolean joins, boolean informsReaders) {
+        public Rules(long minLagMillis, long maxLagMillis, long deleteRetentionMillis, boolean joins) {
+            this(minLagMillis, maxLagMillis, deleteRetentionMillis, joins, true);
+        }
+
+        /** Returns the rules for older formats. They keep all tombstones, since a reader could not learn that it has missed one. */
+        public Rules withoutAccount() {
+            return new Rules(minLagMillis, maxLagMillis, Long.MAX_VALUE, joins, false);
+        }
+    }
 
     /**
      * The result of a round.
@@ -94,7 +106,7 @@ public record Compaction(StoredBatches stored, PartitionId partition, Rules rule
             return Round.NOTHING;
         }
         long learned = keys.end();
-        Superseded filter = new Superseded(latest, removable, stable - 1);
+        Superseded filter = new Superseded(latest, removable, stable - 1, rules.informsReaders());
         // A queue may be created or rewound during the round.
         Pace whileAllowed = bytes -> pace.take(bytes) && stored.compactableTo(partition) >= learned;
         Swept swept = new Sweep(stored, partition, filter, rules.joins(), whileAllowed)
@@ -104,7 +116,8 @@ public record Compaction(StoredBatches stored, PartitionId partition, Rules rule
         if (!swept.isComplete() || damaged > 0) {
             return new Round(swept.dropped(), false, damaged);
         }
-        stored.compacted(partition, learned, pending(look.cleaning(), removable, learned, filter));
+        stored.compacted(
+                partition, learned, pending(look.cleaning(), removable, learned, filter), rules.informsReaders());
         return new Round(swept.dropped(), learned < end, 0);
     }
 
@@ -196,13 +209,16 @@ public record Compaction(StoredBatches stored, PartitionId partition, Rules rule
         private final LatestOffsets latest;
         private final long removable;
         private final long lastStable;
+        private final boolean informsReaders;
+        private final Removals removals = new Removals();
         private long tombstones;
         private boolean keepsTombstones;
 
-        Superseded(LatestOffsets latest, long removable, long lastStable) {
+        Superseded(LatestOffsets latest, long removable, long lastStable, boolean informsReaders) {
             this.latest = latest;
             this.removable = removable;
             this.lastStable = lastStable;
+            this.informsReaders = informsReaders;
         }
 
         @Override
@@ -211,10 +227,22 @@ public record Compaction(StoredBatches stored, PartitionId partition, Rules rule
             if (key == null) {
                 return false;
             }
-            if (record.offset() < latest.get(key)) {
+            long newest = latest.get(key);
+            if (record.offset() < newest) {
+                removals.superseded(record.offset(), newest);
                 return true;
             }
-            return record.valueLength() < 0 && hasExpired(record.offset());
+            if (record.valueLength() < 0 && hasExpired(record.offset())) {
+                removals.expired(record.offset());
+                return true;
+            }
+            return false;
+        }
+
+        @Override
+        public Compacted takeRemoved() {
+            Compacted removed = removals.take();
+            return informsReaders ? removed : Compacted.getDefaultInstance();
         }
 
         @Override

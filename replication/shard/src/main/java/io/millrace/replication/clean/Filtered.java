@@ -10,6 +10,7 @@ import io.millrace.replication.extent.Decompression;
 import io.millrace.replication.shard.StoredBatches.Stored;
 import io.millrace.replication.state.queue.OffsetRuns;
 import io.millrace.storage.index.ExtentRow;
+import io.millrace.v1.Compacted;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -22,8 +23,9 @@ import java.util.List;
  * @param dropped number of dropped records
  * @param messages offsets of the dropped records, without the markers and aborted batches that were not decoded
  * @param undecoded number of batches whose records cannot be decoded, and so could not be filtered: they are kept
+ * @param removed as {@link RecordFilter#takeRemoved}
  */
-record Filtered(ExtentRow row, List<Kept> kept, int dropped, OffsetRuns messages, int undecoded) {
+record Filtered(ExtentRow row, List<Kept> kept, int dropped, OffsetRuns messages, int undecoded, Compacted removed) {
 
     record Kept(long baseOffset, long lastOffset, int records, ByteBuffer batch) {}
 
@@ -55,7 +57,7 @@ record Filtered(ExtentRow row, List<Kept> kept, int dropped, OffsetRuns messages
                 kept.add(rest);
             }
         }
-        return new Filtered(extent.row(), kept, dropped, messages, undecoded);
+        return new Filtered(extent.row(), kept, dropped, messages, undecoded, filter.takeRemoved());
     }
 
     private static Kept filter(ByteBuffer batch, RecordFilter filter, DecodeLimits limits, OffsetRuns messages) {

@@ -1,6 +1,7 @@
 package io.millrace.replication.clean;
 
 import io.millrace.record.BatchReader;
+import io.millrace.v1.Compacted;
 
 /** Decides which stored records are dropped. */
 @FunctionalInterface
@@ -24,4 +25,9 @@ public interface RecordFilter {
 
     /** Notifies the filter that the sweep has passed records that it could not filter, and that remain stored. */
     default void skipped() {}
+
+    /** Returns what readers must learn about the records that were dropped since the last call. */
+    default Compacted takeRemoved() {
+        return Compacted.getDefaultInstance();
+    }
 }

@@ -1,10 +1,12 @@
 package io.millrace.replication.clean;
 
 import io.millrace.record.BatchFilter;
+import io.millrace.replay.CompactionGaps;
 import io.millrace.replication.shard.StoredBatches.Remainder;
 import io.millrace.replication.shard.StoredBatches.Stored;
 import io.millrace.replication.state.queue.OffsetRuns;
 import io.millrace.storage.index.ExtentRow;
+import io.millrace.v1.Compacted;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,6 +30,7 @@ final class Run {
     private final List<ExtentRow> replaced = new ArrayList<>();
     private final List<ByteBuffer> batches = new ArrayList<>();
     private final OffsetRuns messages = new OffsetRuns();
+    private Compacted removed = Compacted.getDefaultInstance();
     private long baseOffset;
     private long lastOffset;
     private int length;
@@ -56,6 +59,7 @@ final class Run {
         replaced.add(extent.row());
         dropped += extent.dropped();
         messages.addAll(extent.messages());
+        removed = CompactionGaps.plus(removed, extent.removed());
         for (Filtered.Kept kept : extent.kept()) {
             if (batches.isEmpty()) {
                 baseOffset = kept.baseOffset();
@@ -84,6 +88,11 @@ final class Run {
     /** As {@link Filtered#messages}. */
     OffsetRuns messages() {
         return messages;
+    }
+
+    /** As {@link Filtered#removed}. */
+    Compacted removed() {
+        return removed;
     }
 
     /** Returns by how many bytes the remainder is smaller than the extents that it replaces. */

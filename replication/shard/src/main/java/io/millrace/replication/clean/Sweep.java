@@ -126,7 +126,7 @@ final class Sweep {
         }
         if (done.isWorthIt()) {
             stored.expireMessages(partition, done.messages());
-            if (!stored.replace(partition, done.replaced(), done.remainder())) {
+            if (!stored.replace(partition, done.replaced(), done.remainder(), done.removed())) {
                 return false;
             }
             dropped += done.dropped();

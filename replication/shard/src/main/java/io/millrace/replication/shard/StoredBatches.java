@@ -36,6 +36,7 @@ import io.millrace.storage.PartitionIndex;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
+import io.millrace.v1.Compacted;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -218,9 +219,10 @@ public record StoredBatches(
      * trim would delete it.
      *
      * @param replaced all extents of their partition from the first to the last, as they were read
+     * @param removed as in {@link ReplaceBatches}
      * @return false: the extents had changed since, and nothing was done
      */
-    public boolean replace(PartitionId id, List<ExtentRow> replaced, @Nullable Remainder remainder) {
+    public boolean replace(PartitionId id, List<ExtentRow> replaced, @Nullable Remainder remainder, Compacted removed) {
         ExtentRow first = replaced.get(0);
         long last = replaced.get(replaced.size() - 1).lastOffset();
         long seen = ExtentRows.digest(replaced);
@@ -229,7 +231,7 @@ public record StoredBatches(
                 ? null
                 : remainder;
         ReplaceBatches command = by == null
-                ? ReplaceBatches.byNothing(first.partition(), first.baseOffset(), last, seen)
+                ? ReplaceBatches.byNothing(first.partition(), first.baseOffset(), last, seen, removed)
                 : new ReplaceBatches(
                         first.partition(),
                         first.baseOffset(),
@@ -239,7 +241,8 @@ public record StoredBatches(
                         by.lastOffset(),
                         by.batches().remaining(),
                         by.batchCount(),
-                        by.records());
+                        by.records(),
+                        removed);
         return execute(id, command, by == null ? ByteBuffer.allocate(0) : by.batches())
                 .replaced();
     }
@@ -262,7 +265,9 @@ public record StoredBatches(
                             && found.size() < Expiry.EXTENTS_AT_ONCE);
             return found;
         });
-        return trimmed.isEmpty() || (replace(id, trimmed, null) && trimmed.size() < Expiry.EXTENTS_AT_ONCE);
+        return trimmed.isEmpty()
+                || (replace(id, trimmed, null, Compacted.getDefaultInstance())
+                        && trimmed.size() < Expiry.EXTENTS_AT_ONCE);
     }
 
     /**
@@ -270,15 +275,17 @@ public record StoredBatches(
      *
      * @param to first offset that it has not covered
      * @param tombstonesBelow as in {@link MarkCompacted}
+     * @param informsReaders as there
      */
-    public void compacted(PartitionId id, long to, long tombstonesBelow) {
+    public void compacted(PartitionId id, long to, long tombstonesBelow, boolean informsReaders) {
         MarkCompacted mark = viewing(id, (view, partition) -> {
             long[] behind = new long[1];
             ExtentRows.scan(view, partition.handle(), to, row -> {
                 behind[0] += row.length();
                 return true;
             });
-            return new MarkCompacted(partition.handle(), to, partition.bytes() - behind[0], tombstonesBelow);
+            return new MarkCompacted(
+                    partition.handle(), to, partition.bytes() - behind[0], tombstonesBelow, informsReaders);
         });
         execute(id, mark, ByteBuffer.allocate(0));
     }

@@ -1,6 +1,7 @@
 package io.millrace.replication.state;
 
 import io.millrace.replication.state.mode.WriteState;
+import io.millrace.v1.Compacted;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param checksumFrom first offset that the checksum covers. It is above {@code firstOffset} only if a version that
  *     stored no checksum wrote the partition
  * @param times null until the first batch with measured timestamps is appended, which needs formats 5
+ * @param compacted what was removed from a compacted topic; empty before formats 5
  */
 public record Partition(
         PartitionId id,
@@ -36,7 +38,8 @@ public record Partition(
         long checksumFrom,
         MarkerBounds markers,
         WriteState write,
-        @Nullable TimeOrder times) {
+        @Nullable TimeOrder times,
+        Compacted compacted) {
 
     /** Creates a partition in its state before the first write. */
     public static Partition fresh(ShardCommand.NewPartition made, int handle) {
@@ -57,7 +60,8 @@ public record Partition(
                 first,
                 MarkerBounds.NONE,
                 WriteState.of(made.mode(), made.modeVersion()),
-                null);
+                null,
+                Compacted.getDefaultInstance());
     }
 
     /** Returns the leader epoch of records that are written in a Raft term. */
@@ -136,6 +140,10 @@ public record Partition(
         return copy().times(next).build();
     }
 
+    public Partition with(Compacted next) {
+        return copy().compacted(next).build();
+    }
+
     public Partition withLastStableOffset(long offset) {
         return copy().lastStableOffset(offset).build();
     }
@@ -166,7 +174,8 @@ public record Partition(
                         ? markers.after(part.baseOffset(), transaction != null && transaction.aborts())
                         : markers,
                 write,
-                timesAfter(part));
+                timesAfter(part),
+                compacted);
     }
 
     private @Nullable TimeOrder timesAfter(AppendPart part) {
@@ -213,6 +222,7 @@ public record Partition(
         private int leaderEpoch = Partition.this.leaderEpoch;
         private WriteState write = Partition.this.write;
         private @Nullable TimeOrder times = Partition.this.times;
+        private Compacted compacted = Partition.this.compacted;
 
         Builder id(PartitionId value) {
             id = value;
@@ -264,6 +274,11 @@ public record Partition(
             return this;
         }
 
+        Builder compacted(Compacted value) {
+            compacted = value;
+            return this;
+        }
+
         Partition build() {
             return new Partition(
                     id,
@@ -281,7 +296,8 @@ public record Partition(
                     checksumFrom,
                     markers,
                     write,
-                    times);
+                    times,
+                    compacted);
         }
     }
 }

@@ -1,5 +1,8 @@
 package io.millrace.replication.state;
 
+import io.millrace.replay.CompactionGaps;
+import io.millrace.v1.Compacted;
+import io.millrace.v1.Horizon;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param metadata of the last commit; at most {@link #MAX_METADATA_BYTES} in UTF-8
  * @param changedAtMicros shard time at which the offset was last initialised, committed or reset
  * @param pending offsets of open transactions, in the order of their arrival
+ * @param horizon the state of compaction when the group began to read; empty before formats 5
  */
 public record Position(
         long offset,
@@ -23,7 +27,8 @@ public record Position(
         String metadata,
         long changedAtMicros,
         Origin origin,
-        List<Pending> pending) {
+        List<Pending> pending,
+        Horizon horizon) {
     public static final int MAX_METADATA_BYTES = 4096;
     public static final int MAX_PENDING = 8;
 
@@ -37,7 +42,7 @@ public record Position(
         pending = List.copyOf(pending);
     }
 
-    /** Creates a position without pending offsets. */
+    /** Creates a position without pending offsets and without a horizon. */
     public Position(
             long offset,
             long ownerEpoch,
@@ -46,7 +51,16 @@ public record Position(
             String metadata,
             long changedAtMicros,
             Origin origin) {
-        this(offset, ownerEpoch, owner, leaderEpoch, metadata, changedAtMicros, origin, List.of());
+        this(
+                offset,
+                ownerEpoch,
+                owner,
+                leaderEpoch,
+                metadata,
+                changedAtMicros,
+                origin,
+                List.of(),
+                Horizon.getDefaultInstance());
     }
 
     /**
@@ -95,7 +109,29 @@ public record Position(
                 metadata,
                 changedAtMicros,
                 origin,
-                offsets);
+                offsets,
+                horizon);
+    }
+
+    public Position with(Horizon other) {
+        return new Position(offset, ownerEpoch, owner, leaderEpoch, metadata, changedAtMicros, origin, pending, other);
+    }
+
+    /** Returns the horizon of a reader that begins at the position now. A group has seen only what it has committed. */
+    public Horizon horizonAt(Compacted now) {
+        return origin == Origin.INITIAL || isReset() || followsLogStart() || offset == 0
+                ? CompactionGaps.horizon(now)
+                : horizon;
+    }
+
+    /** Returns the horizon after a commit. Kafka's consumers claim nothing, and begin again by committing a lower offset. */
+    public Horizon horizonAfter(long committed, Compacted now) {
+        return owner != null ? horizon : committed < offset ? CompactionGaps.horizon(now) : horizonAt(now);
+    }
+
+    /** Returns whether the group may have seen a key whose tombstone was removed before the group read it. */
+    public boolean missesDeletions(Compacted now) {
+        return CompactionGaps.missesDeletions(now, horizonAt(now), offset);
     }
 
     /** How the offset was set. The numbers are stored in rows and never change. */

@@ -6,6 +6,8 @@ import io.millrace.replication.state.mode.WriteMode;
 import io.millrace.replication.state.mode.WriteState;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueResult;
+import io.millrace.v1.Compacted;
+import io.millrace.v1.Horizon;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.List;
@@ -337,7 +339,8 @@ public sealed interface ShardCommand<R extends CommandResult> {
      * @param lostFrom start of the range, up to {@code lostTo}, that retention deleted before the group read it; equal:
      *     none
      */
-    record PositionClaimed(long ownerEpoch, long position, long logStart, long logEnd, long lostFrom, long lostTo)
+    record PositionClaimed(
+            long ownerEpoch, long position, long logStart, long logEnd, long lostFrom, long lostTo, Horizon horizon)
             implements CommandResult {}
 
     /**
@@ -435,6 +438,7 @@ public sealed interface ShardCommand<R extends CommandResult> {
      * @param seen digest of the extents; if it has changed, nothing is replaced
      * @param baseOffset of the new batches; it and {@code lastOffset} are within the extents that are replaced
      * @param length of the new batches in bytes; 0: there are none
+     * @param removed what is added to {@link Partition#compacted}
      */
     record ReplaceBatches(
             int partition,
@@ -445,11 +449,12 @@ public sealed interface ShardCommand<R extends CommandResult> {
             long lastOffset,
             int length,
             int batches,
-            int records)
+            int records,
+            Compacted removed)
             implements ShardCommand<BatchesReplaced> {
         /** Creates a command that removes the batches without a replacement. */
-        public static ReplaceBatches byNothing(int partition, long from, long to, long seen) {
-            return new ReplaceBatches(partition, from, to, seen, 0, 0, 0, 0, 0);
+        public static ReplaceBatches byNothing(int partition, long from, long to, long seen, Compacted removed) {
+            return new ReplaceBatches(partition, from, to, seen, 0, 0, 0, 0, 0, removed);
         }
 
         /** Returns whether the fields are consistent. */
@@ -483,8 +488,9 @@ public sealed interface ShardCommand<R extends CommandResult> {
      * @param to first offset that it has not covered
      * @param bytes stored below {@code to}
      * @param tombstonesBelow tombstones below this offset wait for their removal; 0: there are none
+     * @param informsReaders whether {@code to} is also stored in {@link Partition#compacted}
      */
-    record MarkCompacted(int partition, long to, long bytes, long tombstonesBelow)
+    record MarkCompacted(int partition, long to, long bytes, long tombstonesBelow, boolean informsReaders)
             implements ShardCommand<CompactionMarked> {}
 
     record CompactionMarked() implements CommandResult {}

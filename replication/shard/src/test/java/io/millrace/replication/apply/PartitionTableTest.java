@@ -7,6 +7,7 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.mode.WriteState;
 import io.millrace.testing.Seeds;
+import io.millrace.v1.Compacted;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -99,6 +100,7 @@ class PartitionTableTest {
                 before.checksumFrom(),
                 before.markers(),
                 WriteState.INITIAL,
-                null);
+                null,
+                Compacted.getDefaultInstance());
     }
 }

@@ -30,6 +30,8 @@ import io.millrace.replication.state.row.SubscriptionRow;
 import io.millrace.storage.Family;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.index.MemoryRows;
+import io.millrace.v1.Compacted;
+import io.millrace.v1.Horizon;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -66,7 +68,8 @@ class FormatsTest {
             100,
             Partition.MarkerBounds.NONE,
             WriteState.INITIAL,
-            null);
+            null,
+            Compacted.getDefaultInstance());
     /** As version 1 had it: the checksum begins where the row ends. */
     private static final Partition PARTITION_1 = new Partition(
             Histories.partition(3),
@@ -84,7 +87,8 @@ class FormatsTest {
             120,
             Partition.MarkerBounds.NONE,
             WriteState.INITIAL,
-            null);
+            null,
+            Compacted.getDefaultInstance());
 
     private static final Producer PRODUCER = new Producer(
             (short) 3, 0, -1, List.of(new Producer.Batch(0, 4, 100, 77, 0), new Producer.Batch(5, 5, 105, 88, 0)));
@@ -158,9 +162,10 @@ class FormatsTest {
             HEADER.timeMicros(),
             List.of(),
             List.of(
-                    new ShardCommand.ReplaceBatches(1, 100, 199, -7, 120, 150, 4096, 2, 17),
-                    ShardCommand.ReplaceBatches.byNothing(1, 200, 299, 7),
-                    new ShardCommand.MarkCompacted(1, 300, 123_456, 280),
+                    new ShardCommand.ReplaceBatches(
+                            1, 100, 199, -7, 120, 150, 4096, 2, 17, Compacted.getDefaultInstance()),
+                    ShardCommand.ReplaceBatches.byNothing(1, 200, 299, 7, Compacted.getDefaultInstance()),
+                    new ShardCommand.MarkCompacted(1, 300, 123_456, 280, false),
                     new ShardCommand.OrderErasure(),
                     new ShardCommand.FillLog(3)));
 
@@ -181,6 +186,17 @@ class FormatsTest {
     private static final ShardCommand<?> SETTINGS = new ShardCommand.PutGroupSettings(new UUID(1, 2), Map.of("a", "1"));
 
     private static final MembersRow.Stored STORED_MEMBERS = new MembersRow.Stored(7, 2, new byte[] {1, 2, 3});
+
+    private static final Compacted COMPACTED = Compacted.newBuilder()
+            .setCompactedTo(9)
+            .setExpiredBelow(8)
+            .setErasures(2)
+            .setErasedBelow(7)
+            .addSuperseded(
+                    Compacted.Superseded.newBuilder().setFirst(1).setLast(3).setNewest(5))
+            .build();
+    private static final Horizon HORIZON =
+            Horizon.newBuilder().setCompactedTo(9).setErasures(2).build();
 
     private static final Cleaning CLEANED = new Cleaning(3, 300, 123_456, 1_700_000_000_000_000L, 280, 77);
     private static final EntryHeader TRIM = new EntryHeader(
@@ -434,12 +450,31 @@ class FormatsTest {
     }
 
     @Test
+    void theRowsOfACompactedTopicHaveTheReleasedLayout() {
+        HexFormat hex = HexFormat.of();
+        byte[] partition = PartitionRow.encode(PARTITION.with(COMPACTED));
+        assertThat(hex.formatHex(partition))
+                .isEqualTo("060010" + "0809100818022007" + "2a06080110031805"
+                        + hex.formatHex(PartitionRow.encode(PARTITION)));
+        assertThat(PartitionRow.decode(1, partition)).isEqualTo(PARTITION.with(COMPACTED));
+
+        String plain = hex.formatHex(PositionRow.encode(POSITION));
+        byte[] position = PositionRow.encode(POSITION.with(HORIZON));
+        assertThat(hex.formatHex(position))
+                .isEqualTo(
+                        "02" + plain.substring(2, 94) + "0000000000000009" + "0000000000000002" + plain.substring(94));
+        assertThat(PositionRow.decode(position)).isEqualTo(POSITION.with(HORIZON));
+    }
+
+    @Test
     void refusesRowsThatAreNewerOrBroken() {
         refuses(3, GroupRow.encode(A_GROUP), value -> GroupRow.decode(GROUP, value));
         refuses(2, OwnershipRow.encode(OWNED), value -> OwnershipRow.decode(OWNED.partition(), value));
         refuses(2, InstanceRow.encode(INSTANCE), value -> InstanceRow.decode("host-1", value));
         refuses(2, SubscriptionRow.encode(EARLY), value -> SubscriptionRow.decode("later", value));
-        refuses(6, PartitionRow.encode(PARTITION), value -> PartitionRow.decode(1, value));
+        refuses(7, PartitionRow.encode(PARTITION), value -> PartitionRow.decode(1, value));
+        refuses(7, PartitionRow.encode(PARTITION.with(COMPACTED)), value -> PartitionRow.decode(1, value));
+        refuses(3, PositionRow.encode(POSITION.with(HORIZON)), PositionRow::decode);
         refuses(2, CleaningRow.encode(CLEANED), CleaningRow::decode);
         refuses(3, PositionRow.encode(POSITION), PositionRow::decode);
         refuses(3, ProducerRow.encode(PRODUCER), ProducerRow::decode);

@@ -5,8 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.millrace.backup.v1.SnapshotEntry;
-import io.millrace.internal.v1.RestoreRowsCommand;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.BatchHeader;
 import io.millrace.record.BatchReader;
@@ -19,24 +17,11 @@ import io.millrace.replay.ReplayPlanner;
 import io.millrace.replay.Span;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.TimeBounds;
-import io.millrace.replication.shard.ShardSnapshot;
 import io.millrace.replication.state.NewBatch;
-import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.Retention;
-import io.millrace.replication.state.ShardCommand.CreatePartitions;
-import io.millrace.replication.state.ShardCommand.NewPartition;
-import io.millrace.replication.state.ShardCommand.RestoreRows;
-import io.millrace.replication.state.ShardCommand.RowsRestored;
 import io.millrace.replication.state.ShardCommand.TrimPartition;
-import io.millrace.replication.state.row.BlockRows;
 import io.millrace.replication.state.row.PartitionRow;
-import io.millrace.replication.state.snapshot.ShardExport;
-import io.millrace.replication.state.tier.TieringCommand.NewBlock;
-import io.millrace.replication.write.SteppedShard;
-import io.millrace.storage.PartitionIndex;
-import io.millrace.storage.Rows;
 import io.millrace.testing.AlsoNightly;
-import io.millrace.testing.ManualTime;
 import io.millrace.testing.Seeds;
 import io.millrace.v1.OffsetAnswer;
 import io.millrace.v1.OffsetQuery;
@@ -46,10 +31,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.SplittableRandom;
-import java.util.function.BiFunction;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -59,11 +41,8 @@ import org.junit.jupiter.params.provider.CsvSource;
  * A replay between two times returns what a plain filter returns, or reports that records of its time were deleted. The
  * timestamps are in any order, and the extents are compacted, erased, offloaded, moved and restored.
  */
-class TimeRangeModelTest {
+class TimeRangeModelTest extends MovablePartition {
     private static final long DAY = Duration.ofDays(1).toMillis();
-
-    private final ManualTime time = new ManualTime();
-    private final MemoryPacks store = new MemoryPacks();
 
     /** The timestamp at each offset, including deleted ones. */
     private final List<Long> written = new ArrayList<>();
@@ -71,16 +50,9 @@ class TimeRangeModelTest {
     /** The timestamps of the records that trims have deleted, without those that were compacted or erased before. */
     private final List<Long> trimmed = new ArrayList<>();
 
-    private int shards;
-    private SteppedShard rig = shard();
-    private long backup;
     private long bytesRead;
 
     private record Stored(long offset, long timestamp) {}
-
-    TimeRangeModelTest() {
-        rig.execute(new CreatePartitions(List.of(new NewPartition(P0, 0, 0))));
-    }
 
     @Seeds(100)
     @AlsoNightly
@@ -197,13 +169,6 @@ class TimeRangeModelTest {
                         + "000000000000000401");
     }
 
-    private SteppedShard shard() {
-        SteppedShard made = new SteppedShard(++shards, time, result -> {});
-        made.lead(0);
-        made.shard.blockLoader().readFrom(() -> store);
-        return made;
-    }
-
     private void append(boolean isMeasured, int valueBytes, long... times) {
         BatchBuilder builder = new BatchBuilder(1024);
         for (long each : times) {
@@ -225,54 +190,8 @@ class TimeRangeModelTest {
         rig.execute(new TrimPartition(P0, offset));
     }
 
-    private <T> T query(BiFunction<Rows, Partition, T> query) {
-        try (PartitionIndex.View view = rig.index.view()) {
-            return query.apply(view, Objects.requireNonNull(PartitionRow.find(view, P0)));
-        }
-    }
-
-    private void offload() {
-        List<NewBlock> blocks;
-        try (ShardSnapshot snapshot =
-                rig.immediately(() -> rig.shard.snapshots().take(++backup)).join()) {
-            blocks = store.put(store.pack(
-                    backup,
-                    MemoryPacks.plans(snapshot.rows(), snapshot.partitions().get(0), Long.MAX_VALUE).stream()
-                            .flatMap(plan -> snapshot.read(plan).stream())
-                            .toList()));
-        }
-        rig.immediately(() -> rig.shard.blockCommands().commit(backup, blocks));
-        rig.immediately(() -> rig.shard.blockCommands().evict(query(BlockRows::all)));
-    }
-
-    private void move() {
-        SteppedShard target = shard();
-        ModelReassignment move = new ModelReassignment(shards, List.of(P0), rig, target, () -> {});
-        while (move.step()) {
-            rig.drain();
-            target.drain();
-        }
-        rig = target;
-    }
-
-    private void restore() {
-        offload();
-        List<SnapshotEntry> entries = new ArrayList<>();
-        query((rows, partition) -> new ShardExport(rows, Map.of()).writeFull(entries::add));
-        RestoreRowsCommand.Builder command = RestoreRowsCommand.newBuilder();
-        command.addPartsBuilder()
-                .setPartition(entries.get(1).getPartition())
-                .setEpochBase(entries.get(1).getPartition().getLeaderEpoch() + 1)
-                .setSnapshotMicros(entries.get(0).getShard().getTimeMicros())
-                .addAllEntries(entries.subList(2, entries.size()))
-                .setFirst(true)
-                .setLast(true);
-        rig = shard();
-        assertThat(rig.execute(new RestoreRows(command.build()))).isEqualTo(new RowsRestored());
-    }
-
     private Span plan(long from, long to) {
-        return new ReplayPlanner("t", ByteString.EMPTY, 1, false, (partitions, query) -> List.of(answer(query)))
+        return new ReplayPlanner("t", ByteString.EMPTY, 1, false, time, (partitions, query) -> List.of(answer(query)))
                 .plan(List.of(0), at(from), at(to))
                 .spans()
                 .get(0);

@@ -40,6 +40,8 @@ import io.millrace.replication.state.transaction.TransactionCommand.WriteMarkers
 import io.millrace.storage.Family;
 import io.millrace.storage.Rows;
 import io.millrace.storage.index.MemoryRows;
+import io.millrace.v1.Compacted;
+import io.millrace.v1.Horizon;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -156,11 +158,20 @@ class TransactionFormatsTest {
                 0,
                 new MarkerBounds(18, 19, 17),
                 WriteState.INITIAL,
-                null);
+                null,
+                Compacted.getDefaultInstance());
         PartitionRow.put(rows, partition);
         assertThat(PartitionRow.get(rows, 1)).isEqualTo(partition);
         Position position = new Position(
-                2, 3, null, -1, "", 1, Position.Origin.COMMITTED, List.of(new Position.Pending(7, 5, 4, 6, "m")));
+                2,
+                3,
+                null,
+                -1,
+                "",
+                1,
+                Position.Origin.COMMITTED,
+                List.of(new Position.Pending(7, 5, 4, 6, "m")),
+                Horizon.getDefaultInstance());
         PositionRow.put(rows, 1, GROUP, position);
         assertThat(PositionRow.get(rows, 1, GROUP)).isEqualTo(position);
         return rows;

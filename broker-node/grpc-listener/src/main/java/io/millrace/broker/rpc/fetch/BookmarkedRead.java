@@ -1,9 +1,11 @@
 package io.millrace.broker.rpc.fetch;
 
 import io.millrace.replay.ReplayPlan;
+import io.millrace.replay.Span;
 import io.millrace.v1.Bookmark;
 import io.millrace.v1.FetchResponse;
 import io.millrace.v1.SubscribeResponse;
+import java.util.List;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -13,6 +15,7 @@ final class BookmarkedRead implements StreamedRead<SubscribeReply> {
     private final FetchSubscription subscription;
     private final ReplayPlan plan;
     private final Heartbeat heartbeat;
+    private List<Span> longer = List.of();
     private boolean isFirst = true;
     private boolean wasCaughtUp;
     private boolean hasReportedExpiry;
@@ -37,8 +40,12 @@ final class BookmarkedRead implements StreamedRead<SubscribeReply> {
         }
         SubscribeReply reply = records == null ? SubscribeReply.empty() : records;
         SubscribeResponse.Builder response = reply.rest().toBuilder();
+        if (isFirst || !longer.equals(subscription.longerSpans())) {
+            longer = subscription.longerSpans();
+            response.setEnd(plan.end(longer));
+        }
         if (isFirst) {
-            response.setEnd(plan.end()).addAllWarnings(plan.warnings());
+            response.addAllWarnings(plan.warnings());
         }
         if (totals.startHasRisen() && !hasReportedExpiry) {
             hasReportedExpiry = true;

@@ -3,6 +3,7 @@ package io.millrace.broker.rpc.fetch;
 import io.millrace.member.AssignedPartition;
 import io.millrace.member.InProgress;
 import io.millrace.member.Progress;
+import io.millrace.v1.Horizon;
 import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -22,9 +23,10 @@ final class SharedPartition {
     private int uncommitted;
     private @Nullable Long revokedNanos;
 
-    SharedPartition(AssignedPartition assigned, Progress progress) {
+    SharedPartition(AssignedPartition assigned, Progress progress, Horizon horizon) {
         this.assigned = assigned;
-        this.reader = SubscribedPartition.after(progress, assigned.partition().partition(), assigned.epoch());
+        this.reader = SubscribedPartition.after(
+                progress, horizon, assigned.partition().partition(), assigned.epoch());
         this.committed = progress.position();
     }
 
@@ -86,7 +88,7 @@ final class SharedPartition {
     /** Cancels the revocation. A new reader continues, because the old one has discarded the records of its last fetch. */
     void keep() {
         revokedNanos = null;
-        reader = SubscribedPartition.after(reader.progress(), reader.number(), assigned.epoch());
+        reader = SubscribedPartition.after(reader.progress(), reader.horizon(), reader.number(), assigned.epoch());
     }
 
     boolean isRevokedFor(long nowNanos, long nanos) {

@@ -235,7 +235,8 @@ final class SharedRead implements StreamedRead<SubscribeReply> {
         if (isOwned(assigned, result)) {
             SharedPartition partition = new SharedPartition(
                     assigned,
-                    Progress.parse(result.getPosition(), result.getMetadata()).within(result.getLogEnd()));
+                    Progress.parse(result.getPosition(), result.getMetadata()).within(result.getLogEnd()),
+                    result.getHorizon());
             Runnable endWatch = group.watchCommits(assigned, offset -> {
                 commits.merge(partition, offset, Math::max);
                 wake.run();
@@ -423,7 +424,7 @@ final class SharedRead implements StreamedRead<SubscribeReply> {
         // A truncation ends the stream, because it needs no reset: the next stream begins at the committed offset.
         if (fault.code() != ErrorCode.OFFSET_OUT_OF_RANGE
                 || fault.isTruncationAt(partition.reader().next())
-                || FetchSubscription.isOldNews(partition.reader(), fault)) {
+                || partition.reader().isOldNews(fault)) {
             return false;
         }
         subscription.remove(partition.reader());

@@ -4,7 +4,9 @@ import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultCodec;
+import io.millrace.replay.Bookmarks;
 import io.millrace.replay.Bound;
+import io.millrace.replay.CompactionGaps;
 import io.millrace.replay.ReplayPlan;
 import io.millrace.replay.ReplayPlanner;
 import io.millrace.replay.Span;
@@ -15,11 +17,13 @@ import io.millrace.v1.ClaimResult;
 import io.millrace.v1.ErrorDetail;
 import io.millrace.v1.ListOffsetsRequest;
 import io.millrace.v1.ListOffsetsResponse;
+import io.millrace.v1.Mark;
 import io.millrace.v1.OffsetAnswer;
 import io.millrace.v1.OffsetQuery;
 import io.millrace.v1.ReadRequest;
 import io.millrace.v1.StartPoint;
 import io.millrace.v1.SubscribeRequest;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +37,9 @@ import java.util.function.Function;
  * @param claims claims partitions, at any leader
  */
 record SubscribeStart(
-        Function<ListOffsetsRequest, ListOffsetsResponse> offsets, Function<ClaimRequest, ClaimResponse> claims) {
+        Function<ListOffsetsRequest, ListOffsetsResponse> offsets,
+        Function<ClaimRequest, ClaimResponse> claims,
+        InstantSource clock) {
     /**
      * The member id of all subscriptions, which have none of their own. A later claim fences a subscription by the
      * epoch.
@@ -56,13 +62,15 @@ record SubscribeStart(
                 IdBytes.of(topic.id()),
                 topic.partitions().size(),
                 false,
+                clock,
                 (some, query) -> lookUp(topic.name(), some, query));
         Bound from = ReadRequests.from(request);
         Bound to = ReadRequests.to(request);
         planner.check(from, to);
         Map<Integer, ClaimResult> claimed = claim(base, numbers);
-        Map<Integer, Long> committed = new HashMap<>();
-        claimed.forEach((number, claim) -> committed.put(number, claim.getPosition()));
+        Map<Integer, Mark> committed = new HashMap<>();
+        claimed.forEach((number, claim) -> committed.put(
+                number, CompactionGaps.marked(Bookmarks.mark(claim.getPosition(), -1), claim.getHorizon())));
         ReplayPlan plan = planner.plan(numbers, claimed.isEmpty() ? from : new Bound.Committed(committed), to);
         return new Started(
                 plan,
@@ -81,7 +89,8 @@ record SubscribeStart(
         return numbers.stream()
                 .map(number -> {
                     ClaimResult claim = claimed.getOrDefault(number, UNCLAIMED);
-                    return new SubscribedPartition(Span.endless(number, claim.getPosition()), claim.getOwnerEpoch());
+                    return new SubscribedPartition(
+                            Span.endless(number, claim.getPosition(), claim.getHorizon()), claim.getOwnerEpoch());
                 })
                 .toList();
     }

@@ -37,7 +37,9 @@ record GroupLags(GroupInspector inspector, Deadlines deadlines) {
             sum.setRecords(sum.getRecords() + one.standing().lag().records())
                     .setMillis(Math.max(sum.getMillis(), one.standing().lag().millis()))
                     .setOutOfRange(sum.getOutOfRange()
-                            || (!group.summary().isShare() && one.standing().isOutOfRange()));
+                            || (!group.summary().isShare()
+                                    && (one.standing().isOutOfRange()
+                                            || one.standing().lag().missesDeletions())));
         }
         GroupLag.Builder wire = GroupLag.newBuilder();
         byTopic.values().forEach(wire::addTopics);

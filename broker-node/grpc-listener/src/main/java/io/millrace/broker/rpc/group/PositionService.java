@@ -95,8 +95,11 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
     private ClaimResult claimResult(Positions.Answer<ShardCommand.PositionClaimed> answer) {
         if (answer instanceof Positions.Answer.Value<ShardCommand.PositionClaimed> value) {
             ShardCommand.PositionClaimed claimed = value.value();
-            return ClaimResult.newBuilder()
-                    .setPosition(claimed.position())
+            ClaimResult.Builder result = ClaimResult.newBuilder();
+            if (claimed.horizon().getSerializedSize() > 0) {
+                result.setHorizon(claimed.horizon());
+            }
+            return result.setPosition(claimed.position())
                     .setOwnerEpoch(claimed.ownerEpoch())
                     .setLogStart(claimed.logStart())
                     .setLogEnd(claimed.logEnd())
@@ -208,6 +211,9 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
         if (answer instanceof Positions.Answer.Value<Positions.Standing> value) {
             GroupStanding standing = value.value().group();
             Position position = standing.position();
+            if (position.horizon().getSerializedSize() > 0) {
+                result.setHorizon(position.horizon());
+            }
             return result.setPosition(standing.offset())
                     .setOwnerEpoch(position.ownerEpoch())
                     .setOrigin(

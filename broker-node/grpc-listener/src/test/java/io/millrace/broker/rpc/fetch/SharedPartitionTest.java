@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.millrace.member.AssignedPartition;
 import io.millrace.member.PartitionId;
 import io.millrace.member.Progress;
+import io.millrace.v1.Horizon;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -15,7 +16,9 @@ final class SharedPartitionTest {
     @Test
     void aRevokedPartitionWaitsForItsCommitUnlessATimeoutIsSet() {
         SharedPartition partition = new SharedPartition(
-                new AssignedPartition(new PartitionId("t", 0), ByteString.EMPTY, 1, false), Progress.at(0));
+                new AssignedPartition(new PartitionId("t", 0), ByteString.EMPTY, 1, false),
+                Progress.at(0),
+                Horizon.getDefaultInstance());
         partition.reader().readUpTo(10, 0);
         partition.sent(10, 7, 0);
         partition.revoke(0);

@@ -32,6 +32,9 @@ public final class Formats {
         /** A partition stores how late its records are, and the highest timestamp and the end of those that it has deleted. */
         TIME_ORDER(5),
 
+        /** A compacted partition stores what was removed from it, and a position stores the horizon of its group. */
+        COMPACTION_GAPS(5),
+
         /** The state of a named producer has a hash of the records of each recent request. */
         REQUEST_HASHES(5),
 

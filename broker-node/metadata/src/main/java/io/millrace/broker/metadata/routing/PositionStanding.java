@@ -50,12 +50,13 @@ public record PositionStanding(
      * The records that the group has not read yet; never negative.
      *
      * @param blockedAt the first offset of the open transaction for which all these records wait; -1: they do not wait
+     * @param missesDeletions whether tombstones among them were removed, whose keys the group may have seen
      */
-    public record Lag(long records, long bytes, long millis, long blockedAt) {
+    public record Lag(long records, long bytes, long millis, long blockedAt, boolean missesDeletions) {
         public static final Lag NONE = new Lag(0, 0, 0);
 
         public Lag(long records, long bytes, long millis) {
-            this(records, bytes, millis, -1);
+            this(records, bytes, millis, -1, false);
         }
 
         /** Returns the sum of both. */

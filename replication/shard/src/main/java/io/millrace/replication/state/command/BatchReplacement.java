@@ -1,6 +1,7 @@
 package io.millrace.replication.state.command;
 
 import io.millrace.error.ErrorCode;
+import io.millrace.replay.CompactionGaps;
 import io.millrace.replication.state.Cleaning;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Partition;
@@ -16,6 +17,7 @@ import io.millrace.storage.Rows;
 import io.millrace.storage.index.AppendTimes;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
+import io.millrace.v1.Compacted;
 import java.util.List;
 
 /**
@@ -48,8 +50,23 @@ final class BatchReplacement {
                 command.length() == 0 ? null : row(command, context.payload(), replaced),
                 context.raftIndex());
         BlockRows.replaced(rows, replaced);
-        count(rows, partition, replaced, command.records(), command.length());
+        count(rows, after(command.removed(), partition, rows), replaced, command.records(), command.length());
         return new ShardCommand.BatchesReplaced(true);
+    }
+
+    /**
+     * Adds a removal to the account of a partition. That takes the offset from the last compaction, which may have ended
+     * before formats 5. A removal can concern readers at the log end, but none that have read a later record.
+     */
+    private static Partition after(Compacted removed, Partition partition, Rows rows) {
+        if (removed.getSerializedSize() == 0) {
+            return partition;
+        }
+        Compacted more = removed.toBuilder()
+                .setCompactedTo(CleaningRow.get(rows, partition.handle()).compactedTo())
+                .setErasedBelow(Math.min(removed.getErasedBelow(), partition.logEnd() + 1))
+                .build();
+        return partition.with(CompactionGaps.plus(partition.compacted(), more));
     }
 
     /** Updates the sums of a partition whose extents were replaced by one with these records and bytes. */
@@ -87,13 +104,20 @@ final class BatchReplacement {
                 earlier);
     }
 
-    static CommandResult mark(MarkCompacted command, long timeMicros, Rows rows) {
+    static CommandResult mark(MarkCompacted command, ApplyContext context) {
+        Rows rows = context.rows();
         Partition partition = PartitionRow.get(rows, command.partition());
         if (partition == null) {
             return unknown(command.partition());
         }
         Cleaning before = CleaningRow.get(rows, command.partition());
-        CleaningRow.put(rows, command.partition(), before.compacted(command, timeMicros));
+        CleaningRow.put(rows, command.partition(), before.compacted(command, context.timeMicros()));
+        if (command.informsReaders()) {
+            Compacted covered =
+                    Compacted.newBuilder().setCompactedTo(command.to()).build();
+            PartitionRow.put(rows, after(covered, partition, rows));
+            context.changedPartitions().accept(command.partition());
+        }
         AbortedRows.delete(rows, partition, before.compactedTo(), command.to());
         return new ShardCommand.CompactionMarked();
     }

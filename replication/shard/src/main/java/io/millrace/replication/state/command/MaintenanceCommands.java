@@ -22,7 +22,8 @@ final class MaintenanceCommands {
             CommandType.of(
                     ReplaceBatches.class,
                     wire -> wire.getReplaceBatchesBuilder(),
-                    (c, out) -> out.setPartition(c.partition())
+                    (c, out) -> (c.removed().getSerializedSize() == 0 ? out : out.setRemoved(c.removed()))
+                            .setPartition(c.partition())
                             .setFrom(c.from())
                             .setTo(c.to())
                             .setSeen(c.seen())
@@ -39,9 +40,15 @@ final class MaintenanceCommands {
                     (c, out) -> out.setPartition(c.partition())
                             .setTo(c.to())
                             .setBytes(c.bytes())
-                            .setTombstonesBelow(c.tombstonesBelow()),
-                    in -> new MarkCompacted(in.getPartition(), in.getTo(), in.getBytes(), in.getTombstonesBelow()),
-                    (c, context) -> BatchReplacement.mark(c, context.timeMicros(), context.rows())),
+                            .setTombstonesBelow(c.tombstonesBelow())
+                            .setInformsReaders(c.informsReaders()),
+                    in -> new MarkCompacted(
+                            in.getPartition(),
+                            in.getTo(),
+                            in.getBytes(),
+                            in.getTombstonesBelow(),
+                            in.getInformsReaders()),
+                    BatchReplacement::mark),
             // The state machine records the order, because the files that it concerns are local to a replica.
             CommandType.of(
                             OrderErasure.class,
@@ -90,7 +97,8 @@ final class MaintenanceCommands {
                 in.getLastOffset(),
                 in.getLength(),
                 in.getBatches(),
-                in.getRecords());
+                in.getRecords(),
+                in.getRemoved());
         if (!command.isSound()) {
             throw new UnknownEntryException("inconsistent replacement of batches: " + command);
         }

@@ -199,13 +199,14 @@ final class ParticipantCommands {
                 next = one.offset() < 0
                         ? uncommitted(partition, context)
                         : new Position(
-                                one.offset(),
-                                known.ownerEpoch(),
-                                known.owner(),
-                                one.leaderEpoch(),
-                                one.metadata(),
-                                context.timeMicros(),
-                                Position.Origin.COMMITTED);
+                                        one.offset(),
+                                        known.ownerEpoch(),
+                                        known.owner(),
+                                        one.leaderEpoch(),
+                                        one.metadata(),
+                                        context.timeMicros(),
+                                        Position.Origin.COMMITTED)
+                                .with(known.horizonAfter(one.offset(), partition.compacted()));
             }
         }
         PositionRow.put(context.rows(), partition.handle(), group, next.withPending(known.ownerEpoch(), kept));

@@ -8,6 +8,7 @@ import static io.millrace.replication.state.command.WireValues.wire;
 
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.replay.CompactionGaps;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.CommandResult.Refused;
 import io.millrace.replication.state.Partition;
@@ -30,6 +31,7 @@ import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.replication.state.row.PositionRow;
 import io.millrace.replication.state.row.RowBytes;
 import io.millrace.storage.Rows;
+import io.millrace.v1.Horizon;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -151,12 +153,17 @@ public final class PositionCommands {
         if (!known.pending().isEmpty()) {
             return unstable();
         }
+        Horizon horizon = again ? known.horizon() : known.horizonAt(partition.compacted());
         if (!again) {
-            PositionRow.put(rows, command.partition(), command.group(), owned(known, epoch, command.member()));
+            PositionRow.put(
+                    rows,
+                    command.partition(),
+                    command.group(),
+                    owned(known, epoch, command.member()).with(horizon));
         }
         long lostTo = Math.max(known.offset(), partition.logStart());
         return new PositionClaimed(
-                epoch, known.offset(), partition.logStart(), partition.logEnd(), known.offset(), lostTo);
+                epoch, known.offset(), partition.logStart(), partition.logEnd(), known.offset(), lostTo, horizon);
     }
 
     private static CommandResult commit(CommitPosition command, long time, Rows rows) {
@@ -229,13 +236,14 @@ public final class PositionCommands {
 
     public static Position committed(CommitPosition command, Position known, long time) {
         return new Position(
-                command.position(),
-                known.ownerEpoch(),
-                known.owner(),
-                command.leaderEpoch(),
-                command.metadata(),
-                time,
-                Position.Origin.COMMITTED);
+                        command.position(),
+                        known.ownerEpoch(),
+                        known.owner(),
+                        command.leaderEpoch(),
+                        command.metadata(),
+                        time,
+                        Position.Origin.COMMITTED)
+                .with(known.horizon());
     }
 
     private static CommandResult set(SetPosition command, long time, Rows rows) {
@@ -261,15 +269,22 @@ public final class PositionCommands {
 
     private static CommandResult store(StorePositions command, long time, Rows rows) {
         List<Integer> handles = new ArrayList<>();
+        List<Horizon> horizons = new ArrayList<>();
         for (StoredPosition one : command.positions()) {
             Partition partition = PartitionRow.find(rows, one.partition());
-            Refused refused = partition == null
-                    ? unknownPartition(one.partition())
-                    : refusal(command.generation(), one, PositionRow.get(rows, partition.handle(), command.group()));
-            if (partition == null || refused != null) {
-                return refused == null ? unknownPartition(one.partition()) : refused;
+            if (partition == null) {
+                return unknownPartition(one.partition());
+            }
+            Position known = PositionRow.get(rows, partition.handle(), command.group());
+            Refused refused = refusal(command.generation(), one, known);
+            if (refused != null) {
+                return refused;
             }
             handles.add(partition.handle());
+            horizons.add(
+                    known == null
+                            ? CompactionGaps.horizon(partition.compacted())
+                            : known.horizonAfter(one.position(), partition.compacted()));
         }
         for (int i = 0; i < handles.size(); i++) {
             StoredPosition one = command.positions().get(i);
@@ -285,7 +300,7 @@ public final class PositionCommands {
                     one.metadata(),
                     time,
                     Position.Origin.COMMITTED);
-            PositionRow.create(rows, handles.get(i), command.group(), stored);
+            PositionRow.create(rows, handles.get(i), command.group(), stored.with(horizons.get(i)));
         }
         return new PositionsStored();
     }

@@ -106,7 +106,8 @@ final class WriteModeCommands {
         StoredPosition stored =
                 new StoredPosition(partition.id(), known.offset(), known.leaderEpoch(), known.metadata());
         return MirrorCommands.mirrored(stored, partition, known.ownerEpoch(), known.changedAtMicros())
-                .withPending(known.ownerEpoch(), known.pending());
+                .withPending(known.ownerEpoch(), known.pending())
+                .with(known.horizon());
     }
 
     private static Position withoutMirroredMetadata(Position known) {
@@ -120,7 +121,8 @@ final class WriteModeCommands {
                         "",
                         known.changedAtMicros(),
                         known.origin(),
-                        known.pending());
+                        known.pending(),
+                        known.horizon());
     }
 
     private static void encode(SetWriteMode command, io.millrace.internal.v1.SetWriteMode.Builder out) {

@@ -74,12 +74,13 @@ public record OffsetGap(long size) {
 
     private static Position at(long offset, int epoch, Position known) {
         return new Position(
-                offset,
-                known.ownerEpoch(),
-                known.owner(),
-                epoch,
-                known.metadata(),
-                known.changedAtMicros(),
-                known.origin());
+                        offset,
+                        known.ownerEpoch(),
+                        known.owner(),
+                        epoch,
+                        known.metadata(),
+                        known.changedAtMicros(),
+                        known.origin())
+                .with(known.horizon());
     }
 }

@@ -1,5 +1,6 @@
 package io.millrace.replication.state.row;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.Partition.MarkerBounds;
 import io.millrace.replication.state.PartitionId;
@@ -9,8 +10,10 @@ import io.millrace.replication.state.mode.WriteMode;
 import io.millrace.replication.state.mode.WriteState;
 import io.millrace.storage.Family;
 import io.millrace.storage.Rows;
+import io.millrace.v1.Compacted;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  * (formats 3) also adds the {@link WriteState}: mode u8, version and promotion offset i64. Only a partition that has been
  * read-only or a mirror uses it. Version 5 (formats 5) also adds the {@link TimeOrder}: highest deleted timestamp i64,
  * whether it covers all deleted records u8, both ends of the deleted offsets without records i64, the number of steps u8, and
- * for each step its end i64 and bits u8.
+ * for each step its end i64 and bits u8. Version 6 (formats 5) is used only in a compacted topic. It has the length u16 and the bytes
+ * of the message {@link Compacted}, and then a whole value of another version.
  *
  * <p>Lookup, version 1: {@code 'I' topic 16 B, number i32} → handle u32.
  */
@@ -42,6 +46,7 @@ public final class PartitionRow {
     private static final byte VERSION_WITH_TIMES = 5;
     private static final int SIZE_WITH_TIMES = SIZE_WITH_MODE + 3 * 8 + 2;
     private static final int STEP_SIZE = 8 + 1;
+    private static final byte VERSION_COMPACTED = 6;
 
     private PartitionRow() {}
 
@@ -112,6 +117,17 @@ public final class PartitionRow {
     }
 
     public static byte[] encode(Partition partition) {
+        byte[] plain = encodePlain(partition);
+        int size = partition.compacted().getSerializedSize();
+        return size == 0
+                ? plain
+                : RowBytes.bytes(RowBytes.value(VERSION_COMPACTED, 2 + size + plain.length)
+                        .putShort((short) size)
+                        .put(partition.compacted().toByteArray())
+                        .put(plain));
+    }
+
+    private static byte[] encodePlain(Partition partition) {
         MarkerBounds markers = partition.markers();
         WriteState write = partition.write();
         TimeOrder times = partition.times();
@@ -159,6 +175,25 @@ public final class PartitionRow {
     }
 
     public static Partition decode(int handle, byte[] value) {
+        ByteBuffer in = RowBytes.openUpTo(VERSION_COMPACTED, "partitions", value);
+        if (value[0] != VERSION_COMPACTED) {
+            return decodePlain(handle, value, Compacted.getDefaultInstance());
+        }
+        int size = in.remaining() < 2 ? -1 : Short.toUnsignedInt(in.getShort());
+        if (size < 0 || size > in.remaining()) {
+            throw RowBytes.corrupt("partitions");
+        }
+        try {
+            return decodePlain(
+                    handle,
+                    Arrays.copyOfRange(value, in.position() + size, value.length),
+                    Compacted.parser().parseFrom(value, in.position(), size));
+        } catch (InvalidProtocolBufferException e) {
+            throw RowBytes.corrupt("partitions");
+        }
+    }
+
+    private static Partition decodePlain(int handle, byte[] value, Compacted compacted) {
         ByteBuffer in = RowBytes.openUpTo(VERSION_WITH_TIMES, "partitions", value);
         boolean hasChecksum = value[0] >= VERSION;
         boolean hasMarkers = value[0] >= VERSION_WITH_MARKERS;
@@ -191,7 +226,8 @@ public final class PartitionRow {
                 hasChecksum ? in.getLong() : logEnd,
                 hasMarkers ? new MarkerBounds(in.getLong(), in.getLong(), in.getLong()) : MarkerBounds.NONE,
                 value[0] >= VERSION_WITH_MODE ? writeState(in) : WriteState.INITIAL,
-                hasTimes ? RowBytes.rest(in, "partitions", PartitionRow::times) : null);
+                hasTimes ? RowBytes.rest(in, "partitions", PartitionRow::times) : null,
+                compacted);
     }
 
     private static TimeOrder times(ByteBuffer in) {

@@ -3,6 +3,7 @@ package io.millrace.replication.state.row;
 import io.millrace.replication.state.Position;
 import io.millrace.storage.Family;
 import io.millrace.storage.Rows;
+import io.millrace.v1.Horizon;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -18,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Version 1: {@code 'P' partition u32, group 16 B} → offset i64, owner epoch i64, has owner u8, owner 16 B, leader
  * epoch i32, changed at i64, origin u8, metadata (length u16, UTF-8), count of pending offsets u16 (0 before
- * formats 3). Each of those has producer id, transaction number, offset i64, leader epoch i32 and metadata.
+ * formats 3). Each of those has producer id, transaction number, offset i64, leader epoch i32 and metadata. Version 2 (formats 5)
+ * is used only in a compacted topic. After the origin, it adds the horizon: compacted to and erasures, i64 each.
  *
  * <p>Lookup: {@code 'G' group 16 B, partition u32} → only the version.
  */
@@ -26,6 +28,8 @@ public final class PositionRow {
     private static final byte BY_PARTITION = 'P';
     private static final byte BY_GROUP = 'G';
     private static final int FIXED = 8 + 8 + 1 + 16 + 4 + 8 + 1;
+    private static final byte VERSION_WITH_HORIZON = 2;
+    private static final int HORIZON_SIZE = 8 + 8;
     private static final int PENDING_FIXED = 8 + 8 + 8 + 4;
     private static final UUID NO_OWNER = new UUID(0, 0);
 
@@ -146,17 +150,22 @@ public final class PositionRow {
         for (Position.Pending one : position.pending()) {
             pendingBytes += PENDING_FIXED + RowBytes.sizeOf(one.metadata());
         }
-        ByteBuffer out = RowBytes.value(FIXED + 2 + metadata.length + 2 + pendingBytes)
+        Horizon horizon = position.horizon();
+        boolean hasHorizon = horizon.getSerializedSize() > 0;
+        ByteBuffer out = RowBytes.value(
+                        hasHorizon ? VERSION_WITH_HORIZON : RowBytes.VERSION,
+                        FIXED + (hasHorizon ? HORIZON_SIZE : 0) + 2 + metadata.length + 2 + pendingBytes)
                 .putLong(position.offset())
                 .putLong(position.ownerEpoch())
                 .put((byte) (owner == null ? 0 : 1));
         RowBytes.put(out, owner == null ? NO_OWNER : owner);
-        out.putInt(position.leaderEpoch())
-                .putLong(position.changedAtMicros())
-                .put((byte) position.origin().number())
-                .putShort((short) metadata.length)
-                .put(metadata)
-                .putShort((short) position.pending().size());
+        out.putInt(position.leaderEpoch()).putLong(position.changedAtMicros()).put((byte)
+                position.origin().number());
+        if (hasHorizon) {
+            out.putLong(horizon.getCompactedTo()).putLong(horizon.getErasures());
+        }
+        out.putShort((short) metadata.length).put(metadata).putShort((short)
+                position.pending().size());
         for (Position.Pending one : position.pending()) {
             out.putLong(one.producerId())
                     .putLong(one.number())
@@ -168,8 +177,9 @@ public final class PositionRow {
     }
 
     public static Position decode(byte[] value) {
-        ByteBuffer in = RowBytes.open("positions", value);
-        if (in.remaining() < FIXED) {
+        ByteBuffer in = RowBytes.openUpTo(VERSION_WITH_HORIZON, "positions", value);
+        boolean hasHorizon = value[0] == VERSION_WITH_HORIZON;
+        if (in.remaining() < FIXED + (hasHorizon ? HORIZON_SIZE : 0)) {
             throw RowBytes.corrupt("positions");
         }
         long offset = in.getLong();
@@ -179,6 +189,12 @@ public final class PositionRow {
         int leaderEpoch = in.getInt();
         long changedAtMicros = in.getLong();
         Position.Origin origin = origin(in.get());
+        Horizon horizon = hasHorizon
+                ? Horizon.newBuilder()
+                        .setCompactedTo(in.getLong())
+                        .setErasures(in.getLong())
+                        .build()
+                : Horizon.getDefaultInstance();
         String metadata = RowBytes.text(in, "positions");
         return new Position(
                 offset,
@@ -188,7 +204,8 @@ public final class PositionRow {
                 metadata,
                 changedAtMicros,
                 origin,
-                RowBytes.rest(in, "positions", PositionRow::pending));
+                RowBytes.rest(in, "positions", PositionRow::pending),
+                horizon);
     }
 
     private static List<Position.Pending> pending(ByteBuffer in) {

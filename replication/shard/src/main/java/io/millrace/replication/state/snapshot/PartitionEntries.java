@@ -44,6 +44,9 @@ final class PartitionEntries {
         if (partition.times() != null) {
             entry.setTimeOrder(TimeOrderEntries.entry(partition.times()));
         }
+        if (partition.compacted().getSerializedSize() > 0) {
+            entry.setCompacted(partition.compacted());
+        }
         return SnapshotEntry.newBuilder().setPartition(entry).build();
     }
 
@@ -119,6 +122,9 @@ final class PartitionEntries {
                 .setMetadata(position.metadata())
                 .setChangedMicros(position.changedAtMicros())
                 .setOrigin(position.origin().number());
+        if (position.horizon().getSerializedSize() > 0) {
+            entry.setHorizon(position.horizon());
+        }
         for (Position.Pending pending : position.pending()) {
             entry.addPendingBuilder()
                     .setProducerId(pending.producerId())

@@ -109,7 +109,8 @@ final class PartitionRestore {
                 entry.getLogEnd(),
                 new Partition.MarkerBounds(entry.getMarkersStart(), entry.getMarkersEnd(), entry.getAbortedEnd()),
                 entry.hasWriteState() ? writeState(entry.getWriteState()) : WriteState.INITIAL,
-                entry.hasTimeOrder() ? TimeOrderEntries.order(entry.getTimeOrder()) : null);
+                entry.hasTimeOrder() ? TimeOrderEntries.order(entry.getTimeOrder()) : null,
+                entry.getCompacted());
     }
 
     private static WriteState writeState(SnapshotEntry.WriteState entry) {
@@ -183,7 +184,8 @@ final class PartitionRestore {
                                 one.getOffset(),
                                 one.getLeaderEpoch(),
                                 one.getMetadata()))
-                        .toList());
+                        .toList(),
+                entry.getHorizon());
         PositionRow.create(rows, handle, EntryIds.id(entry.getGroupId()), position);
     }
 

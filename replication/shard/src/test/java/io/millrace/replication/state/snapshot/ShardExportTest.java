@@ -63,6 +63,7 @@ import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
 import io.millrace.storage.index.MemoryRows;
 import io.millrace.testing.Seeds;
+import io.millrace.v1.Compacted;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -359,7 +360,8 @@ class ShardExportTest {
                 0,
                 new Partition.MarkerBounds(abortedEnd - 1, abortedEnd, abortedEnd),
                 WriteState.INITIAL,
-                null);
+                null,
+                Compacted.getDefaultInstance());
     }
 
     private static PartitionId partition(int number) {
@@ -391,7 +393,11 @@ class ShardExportTest {
         AbortedRows.put(rows, 1, new AbortedRanges.Range(8, 4, 6), 7);
         CleaningRow.put(rows, 1, new Cleaning(4, 10, 100, 50, 9, 40));
         List<Position.Pending> pending = List.of(new Position.Pending(PRODUCER, 5, 12, 3, "p"));
-        PositionRow.create(rows, 1, GROUP, new Position(11, 6, QUEUE, 3, "m", 70, Position.Origin.COMMITTED, pending));
+        PositionRow.create(
+                rows,
+                1,
+                GROUP,
+                new Position(11, 6, QUEUE, 3, "m", 70, Position.Origin.COMMITTED).withPending(6, pending));
         TransactionTag tag = new TransactionTag("t7", 5);
         OpenRows.put(rows, 1, PRODUCER, new Participation(4, tag, (short) 2, 25, List.of(GROUP, QUEUE), 15));
         OpenRows.addFirstOffset(rows, 1, 25);
