@@ -17,6 +17,12 @@
       <groupId>commons-io</groupId>
       <artifactId>commons-io</artifactId>
     </dependency>
+    <!-- Optional: writes exports. The Java client does not. -->
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-core</artifactId>
+      <optional>true</optional>
+    </dependency>
     <!-- Optional: for TLS. grpc-netty brings Netty to brokers and clients. -->
     <dependency>
       <groupId>io.netty</groupId>

@@ -2,6 +2,7 @@ package io.millrace.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.cli.command.ExitCode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -29,8 +30,8 @@ class ProduceTimeoutTest {
                     "1",
                     "--bootstrap",
                     "127.0.0.1:" + silent.getLocalPort());
-            assertThat(exitCode).isNotZero();
-            assertThat(fake.err()).contains("was not stored");
+            assertThat(exitCode).isEqualTo(ExitCode.UNAVAILABLE.number());
+            assertThat(fake.err()).doesNotContain("may have been stored", "may still have taken effect");
             assertThat(Duration.ofNanos(System.nanoTime() - begin)).isLessThan(Duration.ofSeconds(30));
         }
     }

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>dates with a time and an offset: {@code 2001-01-08T00:00Z}, {@code 2001-01-08 01:00:00.250+01:00}
  *   <li>the same without an offset, and days, if a zone is given
- *   <li>numbers since 1970 in seconds, milliseconds, microseconds or nanoseconds: their magnitude determines the unit
+ *   <li>numbers since 1970 in seconds, milliseconds, microseconds or nanoseconds: their magnitude determines the unit,
+ *       unless they are ambiguous
  * </ul>
  *
  * <p>All methods throw {@link IllegalArgumentException} with a message that quotes the text and names the error.
@@ -25,6 +26,12 @@ public record TimeParser(@Nullable ZoneId zone) {
     public Instant parse(String text) {
         String time = text.strip();
         return EpochNumber.matches(time) ? EpochNumber.parse(time).instant() : IsoTime.parse(time, zone);
+    }
+
+    /** As {@link #parse(String)}, for data whose numbers have this unit. */
+    public Instant parse(String text, EpochUnit unit) {
+        String time = text.strip();
+        return EpochNumber.matches(time) ? EpochNumber.parse(time, unit).instant() : IsoTime.parse(time, zone);
     }
 
     /**

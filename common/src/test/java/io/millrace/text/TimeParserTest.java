@@ -10,6 +10,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,7 +41,7 @@ class TimeParserTest {
                 "  2024-03-05T09:07Z ",
                 "1709629620",
                 "1709629620.0",
-                "1.70962962E9",
+                "1.709629620E9",
                 "1709629620000",
                 "1709629620000000",
                 "1709629620000000000"
@@ -124,6 +125,15 @@ class TimeParserTest {
                 "170962962000000000000     | not a plausible timestamp in any unit",
                 "99999999999999999999      | not a plausible timestamp in any unit",
                 "9e99                      | it would be out of range",
+                "201801310100              | is ambiguous",
+                "201801310100.0            | is ambiguous",
+                "2018013101                | is ambiguous",
+                "310120180100              | is ambiguous",
+                "180131010000              | is ambiguous",
+                "2401310100                | is ambiguous",
+                "20180131010000            | not a plausible timestamp in any unit",
+                "1.51736E+12               | its last digit stands for 10000 seconds",
+                "1.51736E+09               | may have been rounded",
                 "-5                        | before 1970",
                 "1969-12-31T23:59:59Z      | before 1970",
                 "1970-01-01T00:00+01:00    | before 1970",
@@ -184,10 +194,22 @@ class TimeParserTest {
             String text = DateTimeFormatter.ofPattern(pattern, Locale.ROOT).format(time.atOffset(offset));
             assertThat(PLAIN.parse(text)).as(text).isEqualTo(time);
         }
-        assertThat(PLAIN.parse(Long.toString(millis))).isEqualTo(time);
-        assertThat(PLAIN.parse(millis / 1000 + "." + String.format(Locale.ROOT, "%03d", millis % 1000)))
-                .isEqualTo(time);
-        assertThat(PLAIN.parse(millis + "000")).isEqualTo(time);
-        assertThat(PLAIN.parse(millis + "000000")).isEqualTo(time);
+        Map<EpochUnit, String> numbers = Map.of(
+                EpochUnit.SECONDS, millis / 1000 + "." + String.format(Locale.ROOT, "%03d", millis % 1000),
+                EpochUnit.MILLISECONDS, Long.toString(millis),
+                EpochUnit.MICROSECONDS, millis + "000",
+                EpochUnit.NANOSECONDS, millis + "000000");
+        numbers.forEach((unit, text) -> {
+            assertThat(PLAIN.parse(text, unit)).isEqualTo(time);
+            try {
+                assertThat(PLAIN.parse(text)).isEqualTo(time);
+            } catch (UnknownUnitException e) {
+                int year = time.atOffset(ZoneOffset.UTC).getYear();
+                assertThat(e).hasMessageContaining("looks like a date");
+                assertThat(year < 1980 || (year >= 2030 && unit == EpochUnit.SECONDS))
+                        .as("%s may be ambiguous", text)
+                        .isTrue();
+            }
+        });
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.command.InspectCommand;
 import io.millrace.broker.fixture.TestBroker;
+import io.millrace.output.StandardOutput;
 import io.millrace.testing.FullStage;
 import io.millrace.time.Time;
 import java.io.IOException;
@@ -32,7 +33,7 @@ final class InspectCommandTest {
 
     private Run inspect(String... options) {
         StringWriter text = new StringWriter();
-        CommandLine line = new CommandLine(new InspectCommand(OutputStream.nullOutputStream(), Time.system()))
+        CommandLine line = new CommandLine(new InspectCommand(new StandardOutput(OutputStream.nullOutputStream(), () -> false), Time.system()))
                 .setOut(new PrintWriter(text))
                 .setErr(new PrintWriter(text));
         List<String> arguments = new java.util.ArrayList<>(List.of(options));

@@ -196,7 +196,7 @@ class CliIT {
         assertThat(ok(cli.run("produce", "bad", file.toString(), "--on-error", "skip"))
                         .err())
                 .contains("skipped", "bad.ndjson:2: ", "1 bad line skipped");
-        assertThat(ok(cli.run("consume", "bad")).lines()).containsExactly("1", "1", "3");
+        assertThat(ok(cli.run("consume", "bad")).lines()).containsExactly("1", "3");
 
         Path cut = Files.write(directory.resolve("cut.gz"), new byte[] {31, (byte) 139, 8, 0, 0});
         refused(cli.run("produce", "bad", cut.toString()), FAILURE, "cut.gz", "before it are stored");

@@ -220,6 +220,26 @@ final class SchemaCommandsTest {
     }
 
     @Test
+    void bothRecipesCopyRecordsWhole() {
+        run(0, PRODUCE + " --key /item --header shop=eu", TEA);
+        run(0, "schema register orders-key - --type avro", "\"string\"");
+        send(0, new byte[] {0, 0, 0, 0, 2, 6, 'a', 'd', 'a'}, new byte[] {0, 0, 0, 0, 1, 0, 0});
+        run(0, "produce orders --tombstone tea");
+        for (int recipe = 1; recipe <= 2; recipe++) {
+            String[] commands = PAGE.block("Copy records", recipe).strip().replace("millrace ", "").split(" \\| ", -1);
+            run(0, "topic create orders-copy --partitions 1");
+
+            run(0, commands[1], run(0, commands[0] + " --quiet"));
+
+            String position = "\"topic\":\"[^\"]*\"|\"leaderEpoch\":\\d+";
+            assertThat(run(0, "consume orders-copy --format json --quiet").replaceAll(position, ""))
+                    .hasLineCount(3)
+                    .isEqualTo(run(0, "consume orders --format json --quiet").replaceAll(position, ""));
+            run(0, "topic delete orders-copy --yes");
+        }
+    }
+
+    @Test
     void aStringInAUnionIsNotMistakenForANumber() {
         run(0, "schema register mixed - --type avro", "[\"string\",\"long\"]");
         run(0, "produce orders --schema mixed", "\"17\"");

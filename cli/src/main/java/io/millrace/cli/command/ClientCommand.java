@@ -1,6 +1,7 @@
 package io.millrace.cli.command;
 
 import io.millrace.client.MillraceClient;
+import io.millrace.output.ExportWriter;
 import picocli.CommandLine.Mixin;
 
 /** A command that connects to a cluster. It checks its options before it connects. */
@@ -10,10 +11,23 @@ public abstract class ClientCommand extends TerminalCommand {
 
     @Override
     public final Integer call() throws Exception {
-        check();
-        try (MillraceClient client = connection.open(terminal)) {
-            return run(client).number();
+        ExitCode code = ExitCode.FAILURE;
+        try {
+            check();
+            try (MillraceClient client = connection.open(terminal)) {
+                code = run(client);
+                return code.number();
+            }
+        } finally {
+            if (code != ExitCode.OK && printsExport()) {
+                ExportWriter.markFailure(terminal.rawOut());
+            }
         }
+    }
+
+    /** Returns whether the output is an export, whose reader must learn that the command has failed. */
+    protected boolean printsExport() {
+        return false;
     }
 
     /** Refuses options that contradict each other, with {@link #rejectIf}. */

@@ -27,8 +27,9 @@ final class CsvReader extends ConvertedReader {
     private static final List<String> SEPARATOR_LINE = List.of("sep=", "");
 
     private final CsvParser csv;
-    private final List<String> columns;
+    private List<String> columns;
     private long headerLine;
+    private boolean isHeader;
 
     CsvReader(InputStream in, char separator, int maxBytes) throws IOException {
         super(maxBytes);
@@ -68,8 +69,44 @@ final class CsvReader extends ConvertedReader {
         if (row == null) {
             return false;
         }
-        take(line, json -> write(row, json));
+        List<String> names = asHeader(row);
+        isHeader = names != null && columns.size() > 1;
+        if (names == null) {
+            take(line, json -> write(row, json));
+        } else if (!isHeader) {
+            take(line, json -> "the row equals the header, so it may be the header of another file or a value");
+        } else {
+            columns = names;
+            headerLine = line;
+            take(line, json -> null);
+        }
         return true;
+    }
+
+    /** Returns the names if the row is the header of an appended file, whose columns may be in another order. */
+    private @Nullable List<String> asHeader(List<String> row) {
+        if (row.isEmpty()) {
+            return null;
+        }
+        String first = row.get(0).strip();
+        if (first.startsWith("\uFEFF")) {
+            // After a byte order mark, the parser does not recognize quotes.
+            first = first.substring(1).replaceFirst("^\"(.*)\"$", "$1");
+        }
+        if (row.size() == 2 && List.of(first, row.get(1)).equals(SEPARATOR_LINE)) {
+            return columns;
+        }
+        if (row.size() != columns.size() || !columns.contains(first)) {
+            return null;
+        }
+        List<String> names = new ArrayList<>(row.stream().map(String::strip).toList());
+        names.set(0, first);
+        return names.containsAll(columns) && columns.containsAll(names) ? names : null;
+    }
+
+    @Override
+    public boolean isHeader() {
+        return isHeader;
     }
 
     private @Nullable String write(List<String> row, JsonGenerator json) throws IOException {

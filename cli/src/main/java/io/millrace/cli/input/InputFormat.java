@@ -4,6 +4,8 @@ package io.millrace.cli.input;
 public enum InputFormat {
     /** Detect the format: one of the JSON forms, or CSV if the file name ends so. */
     AUTO,
+    /** An export, whose records are restored whole. The JSON formats detect it. */
+    RECORDS,
     /** One JSON value on each line. */
     NDJSON,
     /** JSON values that span several lines, or an array of them. */

@@ -2,6 +2,7 @@ package io.millrace.cli.input;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -35,9 +36,18 @@ public record InputOpener(
 
     /** @throws UnreadableInputException if the input does not have the declared format */
     public Opened open(InputFile file) throws IOException {
+        if (file.content().examine(InputOpener::isFailureMark)) {
+            throw LineReader.failedExport();
+        }
+        if (isExport(file)) {
+            return export(file);
+        }
+        if (template.keepsPartitions() && !file.content().examine((head, isAll) -> head.length == 0)) {
+            throw new UnreadableInputException("--keep-partitions requires an export, as 'consume --format json' writes it");
+        }
         boolean isNamedCsv = file.name().toLowerCase(Locale.ROOT).matches(".*\\.(csv|tsv)(\\.(gz|gzip|zst))?");
         return switch (format) {
-            case AUTO ->
+            case AUTO, RECORDS ->
                 isNamedCsv && !file.content().examine(InputOpener::beginsAsJson)
                         ? csv(file, false)
                         : json(file, file.content().examine(JsonForm::of));
@@ -47,6 +57,32 @@ public record InputOpener(
             case CSV, TSV -> csv(file, false);
             case LINES -> isNamedCsv && file.content().examine(this::hasQuotedKey) ? csv(file, true) : text(file);
         };
+    }
+
+    private static @Nullable Boolean isFailureMark(byte[] head, boolean isAll) {
+        int differsAt = Arrays.mismatch(head, LineReader.FAILURE_MARK);
+        boolean isPossible = differsAt < 0 || differsAt == head.length;
+        return (isPossible && !isAll) ? null : (Boolean) (differsAt < 0);
+    }
+
+    /** With {@code ndjson} and pointers, the user wants the lines of an export as values. */
+    private boolean isExport(InputFile file) throws IOException {
+        return switch (format) {
+            case RECORDS -> true;
+            case AUTO, JSON -> file.content().examine(ExportParser::isExport);
+            case NDJSON -> !parser.hasPointers() && file.content().examine(ExportParser::isExport);
+            case CSV, TSV, LINES -> false;
+        };
+    }
+
+    private Opened export(InputFile file) throws IOException {
+        if (parser.hasPointers()) {
+            throw new UnreadableInputException("is an export, whose records have their keys and timestamps; omit --key and"
+                    + " --timestamp, or use --format ndjson to store its lines as values");
+        }
+        Opened opened = new InputOpener(format, template, new ExportParser(template), null, ExportParser.MAX_LINE_BYTES)
+                .json(file, file.content().examine(JsonForm::of));
+        return new Opened(opened.reader(), opened.parser(), "an export; its records are restored whole");
     }
 
     private static @Nullable Boolean beginsAsJson(byte[] head, boolean isAll) {
@@ -103,12 +139,12 @@ public record InputOpener(
         String found =
                 "CSV with the columns " + String.join(", ", reader.columns()) + "; each row becomes a JSON object";
         if (!isKeyedByFirstColumn || reader.columns().isEmpty()) {
-            return new Opened(reader, parser, found(file, found));
+            return new Opened(reader, parser.forCsv(), found(file, found));
         }
         String key = reader.columns().get(0);
         RecordParser keyed =
                 new NdjsonParser(template, "/" + key.replace("~", "~0").replace("/", "~1"), null);
-        return new Opened(reader, keyed, found(file, found + ", and " + key + " is the key"));
+        return new Opened(reader, keyed.forCsv(), found(file, found + ", and " + key + " is the key"));
     }
 
     private Opened text(InputFile file) throws IOException {

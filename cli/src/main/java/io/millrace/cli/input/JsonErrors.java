@@ -8,11 +8,18 @@ import com.fasterxml.jackson.core.io.JsonEOFException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Error messages for JSON that cannot be parsed, or that lacks a field. */
 public final class JsonErrors {
     private static final int MAX_NAMES = 30;
     private static final int MAX_NAME_CHARS = 60;
+    private static final Pattern NOT_A_NUMBER = Pattern.compile("Non-standard token '([-+]?(?:NaN|Infinity|INF))'");
+
+    /** Jackson names its own settings, which a user cannot change. */
+    private static final Pattern ADVICE = Pattern.compile(
+            ": enable `[^`]*` to allow| \\((?:not recognized as one since|consider enabling) [^)]*\\)+|, from `[^`]*`");
 
     private JsonErrors() {}
 
@@ -22,9 +29,13 @@ public final class JsonErrors {
             return "unexpected end of input inside a value";
         }
         String message = error.getOriginalMessage().lines().findFirst().orElse("");
+        Matcher number = NOT_A_NUMBER.matcher(message);
+        if (number.lookingAt()) {
+            return "JSON has no number " + number.group(1) + "; write null or a string instead";
+        }
         return message.startsWith("Invalid UTF-8")
                 ? "unexpected character outside a string, such as a typographic quote or space"
-                : message;
+                : ADVICE.matcher(message).replaceAll("");
     }
 
     /**

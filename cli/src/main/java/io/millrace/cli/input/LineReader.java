@@ -1,8 +1,11 @@
 package io.millrace.cli.input;
 
 import io.millrace.cli.output.Figures;
+import io.millrace.output.ExportWriter;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LineReader implements RecordReader {
     private static final int FIRST_BUFFER_BYTES = 64 << 10;
+    static final byte[] FAILURE_MARK = ExportWriter.FAILURE_MARK.getBytes(StandardCharsets.UTF_8);
 
     private final InputStream in;
     private final byte lineEnd;
@@ -70,6 +74,9 @@ public final class LineReader implements RecordReader {
                 if (readable == start) {
                     return false;
                 }
+                if (isJson && Arrays.equals(buffer, start, readable, FAILURE_MARK, 0, FAILURE_MARK.length)) {
+                    throw failedExport();
+                }
                 finish(readable, readable);
                 return true;
             }
@@ -82,6 +89,10 @@ public final class LineReader implements RecordReader {
             scanned -= before - start;
             fill();
         }
+    }
+
+    static UnreadableInputException failedExport() {
+        return new UnreadableInputException("the export is incomplete, because the command that wrote it has failed");
     }
 
     private void finish(int end, int following) {

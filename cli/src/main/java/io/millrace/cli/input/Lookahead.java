@@ -57,9 +57,9 @@ public final class Lookahead extends InputStream {
         head = Arrays.copyOf(longer, head.length + Math.max(0, count));
     }
 
-    /** Skips some of the examined bytes. To be called before the first byte is read. */
+    /** Drops some of the examined bytes, also for later examinations. To be called before the first byte is read. */
     void skipHead(int bytes) {
-        position += bytes;
+        head = Arrays.copyOfRange(head, bytes, head.length);
     }
 
     @Override

@@ -8,7 +8,6 @@ import com.fasterxml.jackson.core.JsonToken;
 import io.millrace.client.ProducerRecord;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.time.ZoneId;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -19,11 +18,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NdjsonParser implements RecordParser {
     private static final JsonFactory JSON = new JsonFactory();
+    private static final byte[] EXPORT_START = "{\"topic\":".getBytes(StandardCharsets.UTF_8);
 
     private final RecordTemplate template;
     private final @Nullable JsonPointer keyPointer;
     private final @Nullable JsonPointer timePointer;
     private final Timestamps timestamps;
+    private final boolean isCsv;
 
     private @Nullable String key;
     private @Nullable String time;
@@ -33,16 +34,35 @@ public final class NdjsonParser implements RecordParser {
      * @param timePointer {@code null}: the time of the send
      */
     public NdjsonParser(RecordTemplate template, @Nullable String keyPointer, @Nullable String timePointer) {
-        this(template, keyPointer, timePointer, null);
+        this(template, keyPointer, timePointer, new Timestamps());
     }
 
-    /** @param zone of times without an offset; {@code null}: they are refused */
     public NdjsonParser(
-            RecordTemplate template, @Nullable String keyPointer, @Nullable String timePointer, @Nullable ZoneId zone) {
+            RecordTemplate template, @Nullable String keyPointer, @Nullable String timePointer, Timestamps timestamps) {
+        this(template, compile(keyPointer), compile(timePointer), timestamps, false);
+    }
+
+    private NdjsonParser(
+            RecordTemplate template,
+            @Nullable JsonPointer keyPointer,
+            @Nullable JsonPointer timePointer,
+            Timestamps timestamps,
+            boolean isCsv) {
         this.template = template;
-        this.keyPointer = compile(keyPointer);
-        this.timePointer = compile(timePointer);
-        this.timestamps = new Timestamps(zone);
+        this.keyPointer = keyPointer;
+        this.timePointer = timePointer;
+        this.timestamps = timestamps;
+        this.isCsv = isCsv;
+    }
+
+    @Override
+    public boolean hasPointers() {
+        return keyPointer != null || timePointer != null;
+    }
+
+    @Override
+    public RecordParser forCsv() {
+        return new NdjsonParser(template, keyPointer, timePointer, timestamps, true);
     }
 
     private static @Nullable JsonPointer compile(@Nullable String pointer) {
@@ -82,26 +102,28 @@ public final class NdjsonParser implements RecordParser {
             throw new BadLineException("invalid JSON: " + e.getMessage(), e);
         }
         byte[] value = Arrays.copyOfRange(buffer, start, start + length);
-        byte @Nullable [] keyBytes = keyPointer == null ? null : utf8(found(key, keyPointer, value));
+        if (!hasPointers() && isOfExport(value)) {
+            throw new BadLineException("the line is a record of an export, unlike the first line; use --format records to"
+                    + " restore such records, or --format lines to store the lines as values");
+        }
+        byte @Nullable [] keyBytes = keyPointer == null ? null : key(keyPointer, value);
         Long timestampMillis =
                 timePointer == null ? null : (Long) timestamps.parseMillis(found(time, timePointer, value));
         return template.record(timestampMillis, keyBytes, value);
     }
 
-    /**
-     * Encodes a key. An escape may name an unpaired surrogate, which has no encoding: different keys would become
-     * equal.
-     */
-    private static byte[] utf8(String key) throws BadLineException {
-        for (int at = 0; at < key.length(); at++) {
-            if (Character.isSurrogate(key.charAt(at))) {
-                if (!StandardCharsets.UTF_8.newEncoder().canEncode(key)) {
-                    throw new BadLineException("the key is not valid Unicode: it contains an unpaired surrogate");
-                }
-                break;
-            }
+    private byte[] key(JsonPointer pointer, byte[] value) throws BadLineException {
+        String text = found(key, pointer, value);
+        if (isCsv && text.isEmpty()) {
+            throw new BadLineException("the key is missing: the cell " + pointer + " is empty");
         }
-        return key.getBytes(StandardCharsets.UTF_8);
+        return TextCheck.utf8(text, "key");
+    }
+
+    private static boolean isOfExport(byte[] value) {
+        return value.length > EXPORT_START.length
+                && Arrays.equals(value, 0, EXPORT_START.length, EXPORT_START, 0, EXPORT_START.length)
+                && Boolean.TRUE.equals(ExportParser.isExport(value, true));
     }
 
     private static String found(@Nullable String text, JsonPointer pointer, byte[] value) throws BadLineException {

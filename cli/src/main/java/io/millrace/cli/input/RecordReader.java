@@ -26,6 +26,11 @@ public interface RecordReader {
     /** Returns the length of the record; 0 if the line is empty. */
     int length();
 
+    /** Returns whether the line is empty because it repeats the header, as in concatenated CSV files. */
+    default boolean isHeader() {
+        return false;
+    }
+
     /** Returns the line on which the record starts; the first line is 1. Before the first record it is 0. */
     long lineNumber();
 

@@ -17,6 +17,22 @@ public final class TextCheck {
         return !argument.contains("\uFFFD");
     }
 
+    /**
+     * Encodes a string of JSON. An escape may name an unpaired surrogate, which has no encoding: different strings would
+     * become equal.
+     */
+    static byte[] utf8(String text, String name) throws BadLineException {
+        for (int at = 0; at < text.length(); at++) {
+            if (Character.isSurrogate(text.charAt(at))) {
+                if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
+                    throw new BadLineException("the " + name + " is not valid Unicode: it contains an unpaired surrogate");
+                }
+                break;
+            }
+        }
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+
     public static boolean isUtf8(byte[] buffer, int start, int length) {
         int at = start;
         while (at < start + length && buffer[at] >= 0) {

@@ -1,6 +1,8 @@
 package io.millrace.cli.input;
 
+import io.millrace.text.EpochUnit;
 import io.millrace.text.TimeParser;
+import io.millrace.text.UnknownUnitException;
 import java.time.ZoneId;
 import org.jspecify.annotations.Nullable;
 
@@ -10,16 +12,21 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Timestamps {
     private final TimeParser parser;
+    private final @Nullable EpochUnit unit;
     private @Nullable String lastText;
     private long lastMillis;
 
     /** Accepts only times with an offset. */
     public Timestamps() {
-        this(null);
+        this(null, null);
     }
 
-    /** @param zone of times without an offset; null: they are refused */
-    public Timestamps(@Nullable ZoneId zone) {
+    /**
+     * @param zone of times without an offset; null: they are refused
+     * @param unit of numbers; null: their magnitude determines it
+     */
+    public Timestamps(@Nullable ZoneId zone, @Nullable EpochUnit unit) {
+        this.unit = unit;
         this.parser = new TimeParser(zone);
     }
 
@@ -30,7 +37,9 @@ public final class Timestamps {
         }
         long millis;
         try {
-            millis = parser.parse(text).toEpochMilli();
+            millis = (unit == null ? parser.parse(text) : parser.parse(text, unit)).toEpochMilli();
+        } catch (UnknownUnitException e) {
+            throw new BadLineException(e.getMessage() + ", or specify --timestamp-unit if it is a Unix time", e);
         } catch (IllegalArgumentException e) {
             throw new BadLineException(String.valueOf(e.getMessage()), e);
         }

@@ -37,7 +37,7 @@ public final class AmqpEnvelope {
         String json = json(headers);
         if (json != null) {
             target.writeFieldName("amqp");
-            JsonBytes.copy(json, target);
+            RecordJson.copy(json, target);
         }
     }
 

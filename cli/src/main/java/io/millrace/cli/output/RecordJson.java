@@ -2,10 +2,13 @@ package io.millrace.cli.output;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
 import io.millrace.client.Header;
 import io.millrace.client.QueueMessage;
 import io.millrace.fields.FieldText;
+import io.millrace.output.ExportWriter;
+import io.millrace.output.ExportWriter.Embedded;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.lang.reflect.RecordComponent;
@@ -91,12 +94,21 @@ public final class RecordJson {
             write(json, value);
             return;
         }
-        String container = name.equals("value") && !isOfHeader ? JsonBytes.container(bytes) : null;
-        if (container == null) {
-            JsonBytes.writeText(json, name, bytes);
+        Embedded embedded = name.equals("value") && !isOfHeader ? Embedded.of(bytes) : null;
+        if (embedded == null) {
+            ExportWriter.writeBytes(json, name, bytes);
         } else {
             json.writeFieldName(name);
-            JsonBytes.copy(container, json);
+            copy(embedded.json(), json);
+            embedded.writeSpace(json);
+        }
+    }
+
+    /** Writes a JSON object or array in the format of the generator, which may be YAML. */
+    static void copy(String container, JsonGenerator target) throws IOException {
+        try (JsonParser parser = JSON.createParser(container)) {
+            var unused = parser.nextToken();
+            target.copyCurrentStructureExact(parser);
         }
     }
 

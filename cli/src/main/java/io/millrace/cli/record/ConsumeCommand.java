@@ -21,6 +21,7 @@ import io.millrace.client.MillraceClient;
 import io.millrace.client.Replay;
 import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
+import io.millrace.output.ExportWriter;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -43,7 +44,7 @@ import picocli.CommandLine.Parameters;
             "",
             "Records are printed in offset order within a partition. Partitions take turns, unless --time-order merges them.",
             "With --group, reading starts at the group's committed offsets, and printed records are committed.",
-            "With --format json, JSON objects and arrays are embedded unchanged, and other text becomes a string. Binary values are Base64-encoded in the field valueBase64.",
+            "With --format json, JSON objects and arrays are embedded unchanged, and other text becomes a string. Binary values are Base64-encoded in the field valueBase64. 'produce' restores the records from this export, byte for byte.",
             "The field amqp has the decoded properties and headers of an AMQP message, including x-death.",
             "Control characters are escaped on a terminal. Output to a file or pipe is not modified.",
             "",
@@ -52,6 +53,7 @@ import picocli.CommandLine.Parameters;
             "  millrace consume flights --from time:2001-01-08T00:00Z --format json | jq .value.delay",
             "  millrace consume flights --partition 3 --from offset:1000 --max 1",
             "  millrace consume orders --from time:-2h --to time:-1h --progress > orders.txt",
+            "  millrace consume orders --format json | millrace produce orders-copy",
             "  millrace consume orders --bookmark orders.pos --follow",
             "  millrace consume orders --bookmark orders.pos --report-as order-export",
             "  millrace consume flights --time-order",
@@ -177,7 +179,8 @@ public final class ConsumeCommand extends ClientCommand {
     @Option(
             names = "--exact",
             description =
-                    "As --decode, in a form that names each union branch and Protobuf message. 'produce --exact' reads it without loss.")
+                    "As --decode, in a form that names each union branch and Protobuf message. 'produce --exact' reads it without loss."
+                            + " With --format json, keys stay as they are stored.")
     private boolean isExact;
 
     @Option(names = "--follow", description = "Keep waiting for new records until Ctrl-C is pressed.")
@@ -229,6 +232,26 @@ public final class ConsumeCommand extends ClientCommand {
         return position;
     }
 
+    @Override
+    protected boolean printsExport() {
+        return format == Format.JSON;
+    }
+
+    private Decoding.Mode decodingMode() {
+        if (!isExact) {
+            return Decoding.Mode.FOR_SCRIPTS;
+        }
+        return printsExport() ? Decoding.Mode.EXACT_VALUES : Decoding.Mode.EXACT;
+    }
+
+    private ExitCode print(ConsumeRun run) {
+        ConsumeRun.Outcome outcome = quiet ? run.run() : run.runAndTell(topic, group);
+        if (outcome == ConsumeRun.Outcome.INTERRUPTED && !follow && printsExport()) {
+            ExportWriter.markFailure(terminal.rawOut());
+        }
+        return ExitCode.OK;
+    }
+
     private RecordFormat recordFormat() {
         return switch (format) {
             case VALUE -> RecordFormat.value();
@@ -275,19 +298,15 @@ public final class ConsumeCommand extends ClientCommand {
                     decodes || isExact
                             ? new DecodedSource(
                                     source,
-                                    new Decoding(
-                                            client,
-                                            terminal,
-                                            isExact ? Decoding.Mode.EXACT : Decoding.Mode.FOR_SCRIPTS),
+                                    new Decoding(client, terminal, decodingMode()),
                                     any -> true)
                             : source,
                     terminal.outIsTerminal() ? RecordFormat.legible(recordFormat()) : recordFormat(),
                     limit);
-            var unused = Interruption.during(() -> quiet ? run.run() : run.runAndTell(topic, group), () -> {
+            return Interruption.during(() -> print(run), () -> {
                 run.stop();
                 consumer.wakeup();
             });
-            return ExitCode.OK;
         } finally {
             progress.clear();
         }

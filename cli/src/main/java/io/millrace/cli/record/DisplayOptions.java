@@ -44,6 +44,10 @@ final class DisplayOptions {
         return terminal.outIsTerminal() ? RecordFormat.legible(exact) : exact;
     }
 
+    boolean isExport() {
+        return format == Format.JSON;
+    }
+
     Decoding decoding(MillraceClient client, Terminal terminal) {
         Decoding.Mode exact = decodes ? Decoding.Mode.FOR_SCRIPTS : Decoding.Mode.OFF;
         return new Decoding(client, terminal, format == Format.TEXT ? Decoding.Mode.FOR_READING : exact);

@@ -15,6 +15,10 @@ import io.millrace.cli.input.LinesParser;
 import io.millrace.cli.input.NdjsonParser;
 import io.millrace.cli.input.RecordParser;
 import io.millrace.cli.input.RecordTemplate;
+import io.millrace.cli.input.Timestamps;
+import io.millrace.cli.resume.ImportBookmark;
+import io.millrace.cli.resume.ImportProgress;
+import io.millrace.cli.resume.TopicTarget;
 import io.millrace.client.Header;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
@@ -23,12 +27,15 @@ import io.millrace.client.ProducerConfig;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.RecordMetadata;
 import io.millrace.client.SendCallback;
+import io.millrace.client.TopicDescription;
 import io.millrace.record.Compression;
 import io.millrace.record.ReservedHeaders;
+import io.millrace.text.EpochUnit;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionException;
@@ -41,12 +48,14 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "produce",
         header = "Write records to a topic from files or standard input.",
-        description = "Reads JSON, CSV or lines of text. Input compressed with gzip or zstd is decompressed"
+        description = "Reads JSON, CSV, lines of text, or an export of records. Input compressed with gzip or zstd is decompressed"
                 + " automatically. A record is acknowledged after a majority of replicas have written it to disk.",
         footer = {
             "",
             "Formats:",
             "  auto    detect the format: CSV if the file name ends with .csv or .tsv, otherwise JSON",
+            "  records an export, as 'consume --format json' writes it; the JSON formats detect it. Keys,",
+            "          values, headers and timestamps are restored byte for byte",
             "  ndjson  one JSON value per line",
             "  json    multi-line JSON values, or one array with one record per element",
             "  csv     a header and rows, separated by commas, semicolons or tabs; each row becomes a JSON",
@@ -58,11 +67,14 @@ import picocli.CommandLine.Parameters;
             "Empty lines are skipped and counted in the summary. Trailing carriage returns are removed.",
             "An invalid line is reported with its file and line number, and stops the command unless"
                     + " you specify --on-error skip.",
-            "Records that time out may still have been stored. They are counted separately from failed records.",
+            "To continue a stopped import of files, run the command again: it skips the records that are stored."
+                    + " For a pipe, use --bookmark.",
             "",
             "Examples:",
             "  millrace produce flights flights.ndjson.gz --key /origin --timestamp /date",
             "  millrace produce orders orders.csv --key /customer --timestamp /created",
+            "  millrace produce orders orders.csv --key /customer --check",
+            "  millrace consume orders --format json | millrace produce orders-copy --keep-partitions",
             "  millrace produce orders orders.ndjson --schema orders-value",
             "  tail -F app.log | millrace produce logs --format lines",
             "  printf 'a:1\\nb:2\\n' | millrace produce letters --format lines --key-separator :",
@@ -111,6 +123,13 @@ public final class ProduceCommand extends ClientCommand {
                     + " time. Default: the time the record is sent.")
     private @Nullable String timePointer;
 
+    @Option(
+            names = "--timestamp-unit",
+            paramLabel = "UNIT",
+            description = "Unit of Unix times: ${COMPLETION-CANDIDATES}. By default, the size of a number determines it,"
+                    + " and an ambiguous number is an invalid line.")
+    private @Nullable EpochUnit timeUnit;
+
     @Mixin
     private ZoneOption zone = new ZoneOption();
 
@@ -128,6 +147,11 @@ public final class ProduceCommand extends ClientCommand {
             paramLabel = "N",
             description = "Write all records to this partition. By default, the key determines the partition.")
     private @Nullable Integer partition;
+
+    @Option(
+            names = "--keep-partitions",
+            description = "Write each record of an export to the partition with the number that it had.")
+    private boolean keepsPartitions;
 
     @Option(
             names = {"-H", "--header"},
@@ -149,13 +173,20 @@ public final class ProduceCommand extends ClientCommand {
             description = "How to handle an invalid line: ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
     private OnError onError = OnError.STOP;
 
+    @Option(names = "--check", description = "Read the whole input and report its invalid lines, without writing.")
+    private boolean isCheck;
+
+    @Mixin
+    private ResumeOptions resume = new ResumeOptions();
+
     @Option(
             names = "--max-line-bytes",
             paramLabel = "SIZE",
             converter = Quantities.Bytes.class,
             defaultValue = "" + DEFAULT_LINE_BYTES,
             description = "Maximum record size; a longer record is treated as an invalid line. If you raise it,"
-                    + " also raise the topic's max.batch.bytes. Default: ${DEFAULT-VALUE}.")
+                    + " also raise the topic's max.batch.bytes, which alone limits the records of an export."
+                    + " Default: ${DEFAULT-VALUE}.")
     private long maxLineBytes = DEFAULT_LINE_BYTES;
 
     @Option(
@@ -185,6 +216,15 @@ public final class ProduceCommand extends ClientCommand {
         rejectIf(
                 tombstone != null && (!files.isEmpty() || keyPointer != null || timePointer != null),
                 "--tombstone takes no files, --key or --timestamp");
+        rejectIf(
+                tombstone != null && (isCheck || keepsPartitions || resume.isUsed()),
+                "--tombstone reads no input, so omit --check, --keep-partitions, --bookmark, --resend and --restart");
+        rejectIf(
+                format == InputFormat.RECORDS && (keyPointer != null || timePointer != null),
+                "the records of an export have their keys and timestamps, so omit --key and --timestamp");
+        rejectIf(timeUnit != null && timePointer == null, "--timestamp-unit requires --timestamp");
+        rejectIf(keepsPartitions && partition != null, "specify either --partition or --keep-partitions, not both");
+        reject(resume.problem());
         reject(schema.problem());
         var unused = opener();
         for (String file : files) {
@@ -195,12 +235,12 @@ public final class ProduceCommand extends ClientCommand {
     }
 
     private InputOpener opener() {
-        RecordTemplate template = new RecordTemplate(topic, partition, headers());
+        RecordTemplate template = new RecordTemplate(topic, partition, headers(), keepsPartitions);
         String separator = keySeparator == null ? null : keySeparator.replace("\\t", "\t");
         try {
             RecordParser parser = format == InputFormat.LINES
                     ? new LinesParser(template, separator)
-                    : new NdjsonParser(template, keyPointer, timePointer, zone.zone());
+                    : new NdjsonParser(template, keyPointer, timePointer, new Timestamps(zone.zone(), timeUnit));
             // Detection would split a value that is an array into several records.
             InputFormat effective = schema.isExact() && format == InputFormat.AUTO ? InputFormat.NDJSON : format;
             return new InputOpener(effective, template, parser, separator, Math.toIntExact(maxLineBytes));
@@ -242,26 +282,39 @@ public final class ProduceCommand extends ClientCommand {
 
     @Override
     protected ExitCode run(MillraceClient client) throws Exception {
-        ProducerConfig.Builder config = ProducerConfig.builder()
+        ProducerConfig config = ProducerConfig.builder()
                 .compression(compression)
                 .maxBlock(connection.timeout())
-                .deliveryTimeout(connection.timeout());
-        if (maxLineBytes > DEFAULT_LINE_BYTES) {
-            // Leave room for the key and the headers too. The broker checks the maximum size of the topic.
-            config.maxBatchBytes((int) Math.min(64 << 20, maxLineBytes * 2));
-        }
+                .deliveryTimeout(connection.timeout())
+                .maxBatchBytes(TopicRules.MAX_BATCH_BYTES)
+                .build();
         if (tombstone != null) {
-            return writeTombstone(client, config.build(), tombstone);
+            return writeTombstone(client, config, tombstone);
         }
         ValueEncoder encoder = schema.encoder(client.schemas());
-        List<String> inputs = files.isEmpty() ? List.of("-") : files;
-        if (inputs.contains("-") && terminal.inIsTerminal() && !quiet) {
+        TopicDescription described = client.admin().describeTopic(topic);
+        TopicRules rules = TopicRules.of(described, compression != Compression.NONE);
+        if (isCheck) {
+            return run(new ProduceRun(terminal, null, rules, inputs(), encoder, onError, quiet));
+        }
+        try (ImportBookmark bookmark = resume.bookmark(described.id(), names(), terminal.environment());
+                Producer producer = client.newProducer(config)) {
+            ImportProgress stored =
+                    new ImportProgress(bookmark, new TopicTarget(client, described, terminal), resume.start());
+            ProduceRun.Destination destination = new ProduceRun.Destination(new ProducerSink(producer), stored);
+            return run(new ProduceRun(terminal, destination, rules, inputs(), encoder, onError, quiet));
+        }
+    }
+
+    private List<String> names() {
+        return files.isEmpty() ? List.of("-") : files;
+    }
+
+    private ExitCode run(ProduceRun run) throws Exception {
+        if (names().contains("-") && terminal.inIsTerminal() && !quiet) {
             terminal.err().println("Reading lines from the terminal. Press Ctrl-D to finish.");
         }
-        try (Producer producer = client.newProducer(config.build())) {
-            ProduceRun run = new ProduceRun(terminal, new ProducerSink(producer), inputs(), encoder, onError, quiet);
-            return Interruption.during(() -> run.run(topic, inputs), run::stop);
-        }
+        return Interruption.during(() -> run.run(topic, names()), run::stop);
     }
 
     private ExitCode writeTombstone(MillraceClient client, ProducerConfig config, String key) {
@@ -285,6 +338,9 @@ public final class ProduceCommand extends ClientCommand {
 
         /** Waits until all sent records are acknowledged or have failed. */
         void flush();
+
+        /** Fails all records that are not acknowledged. A later {@link #send} throws. A callback may call it. */
+        void abort();
     }
 
     private record ProducerSink(Producer producer) implements Sink {
@@ -296,6 +352,11 @@ public final class ProduceCommand extends ClientCommand {
         @Override
         public void flush() {
             producer.flush();
+        }
+
+        @Override
+        public void abort() {
+            producer.close(Duration.ZERO);
         }
     }
 }

@@ -1,6 +1,5 @@
 package io.millrace.cli.record;
 
-import com.google.common.collect.Lists;
 import io.millrace.cli.command.CliException;
 import io.millrace.cli.command.ErrorReport;
 import io.millrace.cli.command.ExitCode;
@@ -8,6 +7,7 @@ import io.millrace.cli.command.Terminal;
 import io.millrace.cli.input.BadLineException;
 import io.millrace.cli.input.InputFile;
 import io.millrace.cli.input.InputOpener;
+import io.millrace.cli.input.RecordParser;
 import io.millrace.cli.input.RecordReader;
 import io.millrace.cli.input.TextCheck;
 import io.millrace.cli.input.UnreadableInputException;
@@ -16,12 +16,13 @@ import io.millrace.cli.output.Legible;
 import io.millrace.cli.output.Progress;
 import io.millrace.cli.record.ProduceCommand.OnError;
 import io.millrace.cli.record.ProduceCommand.Sink;
+import io.millrace.cli.resume.ChangedInputException;
+import io.millrace.cli.resume.ImportProgress;
 import io.millrace.client.MillraceException;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.Schemas;
+import io.millrace.client.SendCallback;
 import io.millrace.error.Effect;
-import io.millrace.error.ErrorCode;
-import io.millrace.record.RecordHeader;
 import io.millrace.record.ReservedHeaders;
 import io.millrace.text.UndecodableTextException;
 import java.io.EOFException;
@@ -31,44 +32,38 @@ import java.nio.file.FileSystemException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Reads inputs, sends their records, and counts the results. One thread runs it; the producer's threads deliver
- * acknowledgements; any thread may call {@link #stop}. Each record that was read is acknowledged, empty, bad, not
- * stored, or of unknown outcome. The report names the line of the first record of each kind of failure.
+ * acknowledgements; any thread may call {@link #stop}. Each record that was read is acknowledged, stored by an earlier run,
+ * empty, bad, not stored, or of unknown outcome. A run that ends early says how to continue.
  */
 final class ProduceRun {
     private static final int SHOWN_BAD_LINES = 10;
     private static final int LINES_PER_UPDATE = 256;
 
-    /** @param order the line's number among the lines of all inputs */
-    private record Line(long order, String input, long number, int bytes) {
+    /** @param source see {@link RecordParser#source} */
+    private record Line(String input, long number, int source) {
         String place() {
             return input + ":" + number;
         }
     }
 
-    /** A record that was sent but not acknowledged. */
-    private record Failure(long order, String place, MillraceException error) {}
+    /** A record that was not acknowledged. */
+    private record Failure(String place, MillraceException error) {}
 
-    /** Counts the failures of one kind, and keeps the one that comes first in the input. Thread safe. */
-    private static final class Failures {
-        private final AtomicLong count = new AtomicLong();
-        private final AtomicReference<@Nullable Failure> first = new AtomicReference<>();
-
-        void add(Failure failure) {
-            first.updateAndGet(known -> known == null || failure.order() < known.order() ? failure : known);
-            count.incrementAndGet();
-        }
-    }
+    /** Where the records go, and what is known about those of earlier runs. */
+    record Destination(Sink sink, ImportProgress stored) {}
 
     private final Terminal terminal;
-    private final Sink sink;
+    private final @Nullable Destination destination;
+    private final TopicRules rules;
     private final Inputs inputs;
     private final @Nullable ValueEncoder encoder;
     private final OnError onError;
@@ -76,13 +71,17 @@ final class ProduceRun {
     private final Progress progress;
 
     private final AtomicLong acknowledged = new AtomicLong();
-    private final Failures notStored = new Failures();
-    private final Failures uncertain = new Failures();
+    private final AtomicLong notStored = new AtomicLong();
+    private final AtomicLong uncertain = new AtomicLong();
+    private final AtomicReference<@Nullable Failure> firstFailure = new AtomicReference<>();
     private volatile boolean stopped;
 
     private long lines;
+    private long valid;
+    private long storedEarlier;
     private long sentBytes;
     private long empty;
+    private long headers;
     private long bad;
     private boolean hasOtherText;
     private boolean isEndOfInput;
@@ -97,16 +96,21 @@ final class ProduceRun {
         InputOpener.Opened open(InputFile file) throws IOException;
     }
 
-    /** @param encoder encodes the values, or is null if they are stored unchanged */
+    /**
+     * @param destination null if the input is only checked
+     * @param encoder encodes the values, or is null if they are stored unchanged
+     */
     ProduceRun(
             Terminal terminal,
-            Sink sink,
+            @Nullable Destination destination,
+            TopicRules rules,
             Inputs inputs,
             @Nullable ValueEncoder encoder,
             OnError onError,
             boolean quiet) {
         this.terminal = terminal;
-        this.sink = sink;
+        this.destination = destination;
+        this.rules = rules;
         this.inputs = inputs;
         this.encoder = encoder;
         this.onError = onError;
@@ -120,8 +124,7 @@ final class ProduceRun {
     }
 
     ExitCode run(String topic, List<String> inputs) throws IOException {
-        @Nullable IOException unreadable = null;
-        @Nullable MillraceException refused = null;
+        @Nullable Exception problem = null;
         try {
             for (String input : inputs) {
                 if (ended()) {
@@ -129,14 +132,14 @@ final class ProduceRun {
                 }
                 read(input);
             }
-        } catch (IOException e) {
-            unreadable = e;
-        } catch (MillraceException e) {
-            refused = e;
+        } catch (IOException | MillraceException | ChangedInputException | CliException e) {
+            problem = e;
         }
-        sink.flush();
+        if (destination != null) {
+            destination.sink().flush();
+        }
         progress.clear();
-        return conclude(topic, unreadable, refused);
+        return destination == null ? concludeCheck(problem) : conclude(topic, destination.stored(), problem);
     }
 
     private boolean ended() {
@@ -144,7 +147,7 @@ final class ProduceRun {
     }
 
     private boolean hasFailed() {
-        return stopReason != null || notStored.first.get() != null || uncertain.first.get() != null;
+        return stopReason != null || firstFailure.get() != null;
     }
 
     private void read(String input) throws IOException {
@@ -185,7 +188,8 @@ final class ProduceRun {
     private void readRecords(InputFile file, InputOpener.Opened opened) throws IOException {
         file.beforeEachRead(this::beforeRead);
         try {
-            while (!ended() && opened.reader().next()) {
+            // After a signal, the last line of a pipe may be incomplete.
+            while (!ended() && opened.reader().next() && !ended()) {
                 record(file, opened);
             }
         } catch (CancellationException e) {
@@ -203,27 +207,32 @@ final class ProduceRun {
         RecordReader reader = opened.reader();
         lines++;
         if (reader.length() == 0 && reader.problem() == null) {
-            empty++;
+            headers += reader.isHeader() ? 1 : 0;
+            empty += reader.isHeader() ? 0 : 1;
             return;
         }
-        Line line = new Line(lines, file.name(), reader.lineNumber(), reader.length());
         try {
             if (reader.problem() != null) {
                 throw new BadLineException(reader.problem());
             }
             ProducerRecord record = opened.parser().parse(reader.buffer(), reader.start(), reader.length());
-            if (encoder != null) {
-                encoder.add(Objects.requireNonNull(record.value()), result -> sendEncoded(record, result, line));
-            } else if (send(record, line) && opened.isUnchecked()) {
-                warnOfOtherText(reader, file.name());
+            Line line = new Line(file.name(), reader.lineNumber(), opened.parser().source());
+            byte[] value = record.value();
+            if (encoder != null && value != null) {
+                encoder.add(value, result -> sendEncoded(record, result, line));
+            } else {
+                flushEncoder(); // A tombstone must not overtake the records before it.
+                if (!hasFailed() && send(record, line) && opened.isUnchecked()) {
+                    warnOfOtherText(reader, file.name());
+                }
             }
         } catch (BadLineException e) {
             flushEncoder();
-            badLine(line, String.valueOf(e.getMessage()));
+            badLine(new Line(file.name(), reader.lineNumber(), RecordParser.NO_SOURCE), String.valueOf(e.getMessage()));
         }
         if (lines % LINES_PER_UPDATE == 0) {
             double done = file.totalBytes() > 0 ? (double) file.bytesRead() / file.totalBytes() : -1;
-            progress.update(acknowledged.get(), done);
+            progress.update(valid + storedEarlier + acknowledged.get(), done);
         }
     }
 
@@ -271,35 +280,61 @@ final class ProduceRun {
 
     /** Returns false if the record is too large or repeats a message ID, which makes its line a bad one. */
     private boolean send(ProducerRecord record, Line line) {
-        if (repeatsMessageId(record)) {
-            badLine(line, "the record has the message ID of the previous one, so it would be discarded as a duplicate");
-            return false;
+        String problem = repeatsMessageId(record)
+                ? "the record has the message ID of the previous one, so it would be discarded as a duplicate"
+                : rules.sizeProblem(record);
+        if (problem == null && destination == null) {
+            problem = rules.problem(record);
         }
-        try {
-            sink.send(record, (metadata, error) -> {
-                if (error == null) {
-                    acknowledged.incrementAndGet();
-                } else {
-                    Failures kind = error.effect() == Effect.NOT_WRITTEN ? notStored : uncertain;
-                    kind.add(new Failure(line.order(), line.place(), error));
-                }
-            });
-            sentBytes += line.bytes();
-            return true;
-        } catch (MillraceException e) {
-            if (e.code() != ErrorCode.BATCH_TOO_LARGE) {
-                throw e;
+        if (problem != null) {
+            badLine(line, problem);
+        } else if (destination == null) {
+            valid++;
+        } else {
+            store(record, line, destination.sink(), destination.stored());
+        }
+        return problem == null;
+    }
+
+    private void store(ProducerRecord record, Line line, Sink sink, ImportProgress stored) {
+        SendCallback callback = (metadata, error) -> {
+            stored.completed(metadata, error);
+            if (error == null) {
+                acknowledged.incrementAndGet();
+            } else if (failed(line, error)) {
+                // Records that are stored after a missing one would leave it out of order when the import continues.
+                sink.abort();
             }
-            badLine(line, String.valueOf(e.getMessage()));
-            return false;
+        };
+        try {
+            if (stored.add(line.source(), record, () -> sink.send(record, callback))) {
+                sentBytes += TopicRules.length(record.value());
+            } else {
+                storedEarlier++;
+            }
+        } catch (MillraceException e) {
+            var unused = failed(line, e);
+        } catch (IllegalStateException e) {
+            if (firstFailure.get() == null) {
+                throw e; // Otherwise the sink was aborted.
+            }
         }
+        if (stored.needsCheckpoint()) {
+            sink.flush();
+            stored.checkpoint();
+        }
+    }
+
+    /** Counts a failure, and returns whether it is the first. */
+    private boolean failed(Line line, MillraceException error) {
+        (error.effect() == Effect.NOT_WRITTEN ? notStored : uncertain).incrementAndGet();
+        return firstFailure.get() == null && firstFailure.compareAndSet(null, new Failure(line.place(), error));
     }
 
     /** The option --header gives all records the same ID, and a topic would store only the first of them. */
     private boolean repeatsMessageId(ProducerRecord record) {
         byte[] previous = messageId;
-        messageId = ReservedHeaders.messageId(
-                Lists.transform(record.headers(), header -> new RecordHeader(header.key(), header.value())));
+        messageId = ReservedHeaders.messageId(TopicRules.headers(record));
         return previous != null && Arrays.equals(previous, messageId);
     }
 
@@ -309,67 +344,91 @@ final class ProduceRun {
         }
         String message = line.place() + ": " + Legible.text(reason);
         bad++;
-        if (onError == OnError.STOP) {
+        if (onError == OnError.STOP && destination != null) {
             stopReason = message;
         } else if (bad <= SHOWN_BAD_LINES) {
             progress.clear();
-            terminal.err().println("millrace: skipped " + message);
+            terminal.err().println("millrace: " + (destination == null ? "" : "skipped ") + message);
         } else if (bad == SHOWN_BAD_LINES + 1) {
             progress.clear();
             terminal.err().println("millrace: further bad lines are not shown, but are counted in the summary");
         }
     }
 
-    private ExitCode conclude(String topic, @Nullable IOException unreadable, @Nullable MillraceException refused) {
-        Duration took = progress.elapsed();
+    private ExitCode concludeCheck(@Nullable Exception problem) {
+        if (problem != null) {
+            throw failure(problem, "", "");
+        }
+        if (stopReason != null) {
+            say(stopReason);
+        }
         if (!quiet) {
-            terminal.err().println(summary(topic, took));
+            terminal.err()
+                    .println(Figures.count(valid, "valid record") + ", " + Figures.count(bad, "bad line") + skipped()
+                            + (ended() ? "; the rest was not checked" : "") + "; nothing was written");
         }
-        checkAcknowledged(topic);
-        if (refused != null) {
-            throw refused;
+        return ended() || (bad > 0 && onError == OnError.STOP) ? ExitCode.REFUSED : ExitCode.OK;
+    }
+
+    private ExitCode conclude(String topic, ImportProgress stored, @Nullable Exception thrown) throws IOException {
+        if (!quiet) {
+            terminal.err().println(summary(topic, progress.elapsed()));
         }
-        if (unreadable != null) {
-            ErrorReport report = ErrorReport.of(unreadable, null);
-            throw new CliException(report.exitCode(), report.clause() + "; " + before(), unreadable);
+        Exception problem = thrown;
+        if (problem == null && !ended()) {
+            try {
+                stored.finish();
+                return ExitCode.OK;
+            } catch (ChangedInputException e) {
+                problem = e;
+            }
+        }
+        String advice = stored.stop();
+        Failure first = firstFailure.get();
+        if (first != null) {
+            throw failure(first, advice);
+        }
+        if (problem instanceof ChangedInputException) {
+            throw new CliException(ExitCode.REFUSED, String.valueOf(problem.getMessage()), problem);
+        }
+        if (problem != null) {
+            throw failure(problem, "; " + before(), advice);
         }
         if (stopReason != null) {
             say(stopReason);
             say(
                     isEndOfInput
                             ? "stopped there; " + before()
-                            : "stopped at this line; " + before() + "; use --on-error skip to skip bad lines");
-            return ExitCode.REFUSED;
+                            : "stopped at this line; " + before() + "; correct it, or use --on-error skip to skip bad lines");
         }
-        return ExitCode.OK;
+        if (!advice.isEmpty()) {
+            terminal.err().println("  " + advice);
+        }
+        return stopReason == null ? ExitCode.OK : ExitCode.REFUSED;
     }
 
-    /** @throws CliException if a record has failed. An unknown outcome comes first: sending it again may duplicate it. */
-    private void checkAcknowledged(String topic) {
-        Failure unknown = uncertain.first.get();
-        Failure refused = notStored.first.get();
-        if (unknown != null) {
-            ErrorReport report = ErrorReport.of(unknown.error(), null);
-            String others = refused == null
-                    ? ""
-                    : ", and " + Figures.count(notStored.count.get(), "record") + " not stored, starting at "
-                            + refused.place();
-            throw new CliException(
-                    report.exitCode(),
-                    unknown.place() + " may have been stored: " + report.clause() + "; stopped sending; in total, "
-                            + Figures.count(uncertain.count.get(), "record") + " may have been stored" + others
-                            + ".\n  Resending these records can create duplicates. Check first with 'millrace consume "
-                            + topic + "'.",
-                    unknown.error());
-        }
-        if (refused != null) {
-            ErrorReport report = ErrorReport.of(refused.error(), null);
-            throw new CliException(
-                    report.exitCode(),
-                    refused.place() + " was not stored: " + report.clause() + "; stopped sending; in total, "
-                            + Figures.count(notStored.count.get(), "record") + " not stored",
-                    refused.error());
-        }
+    private CliException failure(Failure first, String advice) {
+        ErrorReport report = ErrorReport.of(first.error(), null);
+        String totals = Stream.of(
+                        uncertain.get() == 0 ? "" : Figures.count(uncertain.get(), "record") + " may have been stored",
+                        notStored.get() == 0 ? "" : Figures.count(notStored.get(), "record") + " not stored")
+                .filter(part -> !part.isEmpty())
+                .collect(Collectors.joining(", and "));
+        return new CliException(
+                report.exitCode(),
+                first.place() + (first.error().effect() == Effect.NOT_WRITTEN ? " was not stored: " : " may have been stored: ")
+                        + report.clause() + "; stopped sending; in total, " + totals + indented(advice),
+                first.error());
+    }
+
+    private static CliException failure(Exception problem, String clause, String advice) {
+        ErrorReport report = ErrorReport.of(problem, null);
+        return new CliException(
+                report.exitCode(), report.clause() + clause + indented(report.hint()) + indented(advice), problem);
+    }
+
+    private static String indented(String sentence) {
+        return sentence.isEmpty() ? "" : "\n  " + sentence;
     }
 
     private void say(String message) {
@@ -377,8 +436,13 @@ final class ProduceRun {
     }
 
     private String before() {
-        return Figures.count(acknowledged.get(), "record") + " before it " + (acknowledged.get() == 1 ? "is" : "are")
-                + " stored";
+        long records = storedEarlier + acknowledged.get();
+        return Figures.count(records, "record") + " before it " + (records == 1 ? "is" : "are") + " stored";
+    }
+
+    private String skipped() {
+        return (empty == 0 ? "" : "; " + Figures.count(empty, "empty line") + " skipped")
+                + (headers == 0 ? "" : "; " + Figures.count(headers, "repeated header") + " skipped");
     }
 
     private String summary(String topic, Duration took) {
@@ -388,18 +452,19 @@ final class ProduceRun {
                 .append(topic);
         text.append(" (").append(Figures.bytes(sentBytes)).append(") in ").append(Figures.duration(took));
         text.append(", ").append(Figures.rate(acknowledged.get(), took));
-        if (uncertain.count.get() > 0) {
-            text.append("; ").append(Figures.count(uncertain.count.get())).append(" may have been stored");
+        if (storedEarlier > 0) {
+            text.append("; ").append(Figures.count(storedEarlier)).append(" skipped as stored by an earlier run");
         }
-        if (notStored.count.get() > 0) {
-            text.append("; ").append(Figures.count(notStored.count.get())).append(" not stored");
+        if (uncertain.get() > 0) {
+            text.append("; ").append(Figures.count(uncertain.get())).append(" may have been stored");
+        }
+        if (notStored.get() > 0) {
+            text.append("; ").append(Figures.count(notStored.get())).append(" not stored");
         }
         if (bad > 0 && onError == OnError.SKIP) {
             text.append("; ").append(Figures.count(bad, "bad line")).append(" skipped");
         }
-        if (empty > 0) {
-            text.append("; ").append(Figures.count(empty, "empty line")).append(" skipped");
-        }
+        text.append(skipped());
         if (stopped) {
             text.append("; interrupted after line ").append(Figures.count(lines));
         }

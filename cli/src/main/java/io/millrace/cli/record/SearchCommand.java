@@ -172,6 +172,11 @@ public final class SearchCommand extends ClientCommand {
     }
 
     @Override
+    protected boolean printsExport() {
+        return display.isExport();
+    }
+
+    @Override
     protected ExitCode run(MillraceClient client) throws Exception {
         int flags = Pattern.LITERAL | (ignoresCase ? Pattern.CASE_INSENSITIVE : 0);
         RecordFormat format = display.format(terminal, text.isEmpty() ? null : Pattern.compile(text, flags));

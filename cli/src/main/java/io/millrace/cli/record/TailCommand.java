@@ -98,6 +98,11 @@ public final class TailCommand extends ClientCommand {
     }
 
     @Override
+    protected boolean printsExport() {
+        return display.isExport();
+    }
+
+    @Override
     protected ExitCode run(MillraceClient client) throws Exception {
         Set<TopicPartition> partitions = new LinkedHashSet<>();
         for (String topic : topics) {

@@ -32,6 +32,9 @@ final class ValueEncoder {
 
     /** Encodes all waiting values. If that fails, they are discarded. */
     void flush() {
+        if (waiting.isEmpty()) {
+            return;
+        }
         List<Waiting> batch = List.copyOf(waiting);
         waiting.clear();
         bytes = 0;

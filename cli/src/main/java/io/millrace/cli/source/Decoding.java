@@ -35,6 +35,8 @@ public final class Decoding {
         FOR_SCRIPTS,
         /** As {@link #FOR_SCRIPTS}, in the form without loss. A string keeps its quotes. */
         EXACT,
+        /** As {@link #EXACT}, but keys stay as they are stored, because an import encodes only values. */
+        EXACT_VALUES,
         /**
          * Data that cannot be decoded is followed by the reason, and on a terminal a value is followed by its type. The
          * output continues if no broker can decode.
@@ -107,10 +109,14 @@ public final class Decoding {
                 record.leaderEpoch());
     }
 
+    private boolean isExact() {
+        return mode == Mode.EXACT || mode == Mode.EXACT_VALUES;
+    }
+
     private DecodedRecord decodeNext() {
         if (!decoded.hasNext()) {
             decoded =
-                    mode == Mode.EXACT ? client.decodeExact(List.copyOf(pending)) : client.decode(List.copyOf(pending));
+                    isExact() ? client.decodeExact(List.copyOf(pending)) : client.decode(List.copyOf(pending));
         }
         try {
             return decoded.next();
@@ -131,7 +137,7 @@ public final class Decoding {
         ConsumerRecord record = result.stored();
         return with(
                 record,
-                printed(record, "key", record.key(), result.key()),
+                mode == Mode.EXACT_VALUES ? record.key() : printed(record, "key", record.key(), result.key()),
                 printed(record, "value", record.value(), result.value()));
     }
 
@@ -160,7 +166,7 @@ public final class Decoding {
     }
 
     private String printed(String json, String typeName) {
-        String text = mode == Mode.EXACT ? json : unquoted(json);
+        String text = isExact() ? json : unquoted(json);
         if (mode == Mode.FOR_READING) {
             return typeName.isEmpty() || !terminal.outIsTerminal() ? text : text + " (" + typeName + ")";
         }

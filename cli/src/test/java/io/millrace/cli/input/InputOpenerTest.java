@@ -99,6 +99,33 @@ class InputOpenerTest {
                 .containsExactly("one");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"id,v\nb,2", "\uFEFF\"id\",\"v\"\r\nb,2", "sep=,\nid, v\nb,2", "v,id\n2,b"})
+    void skipsTheHeaderOfAnAppendedCsvFile(String appended) throws Exception {
+        keyPointer = "/id";
+        assertThat(records(InputFormat.AUTO, "a.csv", ("id,v\na,1\n" + appended).getBytes(UTF_8)))
+                .satisfiesExactly(
+                        first -> assertThat(first).startsWith("a="),
+                        second -> assertThat(second).startsWith("b=").contains("\"v\":\"2\""));
+    }
+
+    @Test
+    void doesNotGuessWhetherASingleCellIsAHeader() throws Exception {
+        assertThat(records(InputFormat.AUTO, "a.csv", "id\nid\n".getBytes(UTF_8)))
+                .singleElement()
+                .asString()
+                .startsWith("2: the row equals the header");
+    }
+
+    @Test
+    void takesAnEmptyStringButNoEmptyCellAsAKey() throws Exception {
+        keyPointer = "/id";
+        assertThat(records(InputFormat.AUTO, "a.json", "{\"id\":\"\"}".getBytes(UTF_8)))
+                .containsExactly("={\"id\":\"\"}");
+        assertThatThrownBy(() -> records(InputFormat.AUTO, "a.csv", "id,v\n,1\n".getBytes(UTF_8)))
+                .hasMessage("the key is missing: the cell /id is empty");
+    }
+
     @Test
     void convertsEncodingThatIsNamed() throws Exception {
         byte[] old = "name\nJ\u00fcrgen\n".getBytes(ISO_8859_1);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.client.Header;
 import io.millrace.client.ProducerRecord;
+import io.millrace.text.EpochUnit;
 import java.nio.charset.StandardCharsets;
 import java.time.ZoneId;
 import java.util.List;
@@ -90,6 +91,23 @@ class RecordParserTest {
                 .hasMessageContaining(reason);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"NaN", "-Infinity", "+1", "/* note */ 1", "\u001e1"})
+    void namesNoSettingOfTheParser(String token) {
+        assertThatThrownBy(() -> parse(new NdjsonParser(FLIGHTS, null, null), "{\"delay\": " + token + "}"))
+                .hasMessageStartingWith("invalid JSON")
+                .message()
+                .doesNotContain("Feature", "enabl");
+    }
+
+    @Test
+    void readsAnAmbiguousNumberOnlyWithItsUnit() throws BadLineException {
+        assertThatThrownBy(() -> new Timestamps().parseMillis("2018013101")).hasMessageContaining("--timestamp-unit");
+        assertThat(new Timestamps(null, EpochUnit.SECONDS).parseMillis("2018013101"))
+                .isEqualTo(2_018_013_101_000L);
+        assertThat(new Timestamps(null, EpochUnit.MILLISECONDS).parseMillis("1000")).isEqualTo(1000);
+    }
+
     @Test
     void takesNoHalfCharactersForKeys() throws BadLineException {
         NdjsonParser parser = new NdjsonParser(FLIGHTS, "/id", null);
@@ -149,7 +167,7 @@ class RecordParserTest {
 
     @Test
     void takesTimesWithoutOffsetInTheZoneGiven() throws BadLineException {
-        assertThat(new Timestamps(ZoneId.of("Europe/Berlin")).parseMillis("2001-01-08 01:00"))
+        assertThat(new Timestamps(ZoneId.of("Europe/Berlin"), null).parseMillis("2001-01-08 01:00"))
                 .isEqualTo(978_912_000_000L);
         assertThatThrownBy(() -> new Timestamps().parseMillis("2001-01-08"))
                 .isInstanceOf(BadLineException.class)

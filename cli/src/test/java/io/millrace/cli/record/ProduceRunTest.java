@@ -14,6 +14,11 @@ import io.millrace.cli.input.NdjsonParser;
 import io.millrace.cli.input.RecordTemplate;
 import io.millrace.cli.record.ProduceCommand.OnError;
 import io.millrace.cli.record.ProduceCommand.Sink;
+import io.millrace.cli.resume.ImportBookmark;
+import io.millrace.cli.resume.ImportProgress;
+import io.millrace.cli.resume.ImportProgress.Start;
+import io.millrace.cli.resume.Target;
+import io.millrace.cli.resume.Unconfirmed;
 import io.millrace.client.Header;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.RecordMetadata;
@@ -39,9 +44,13 @@ class ProduceRunTest {
     private final ListSink sink = new ListSink();
     private InputFormat format = InputFormat.AUTO;
     private List<Header> headers = List.of();
+    private boolean isCheck;
+
+    @TempDir
+    Path home;
 
     /** Acknowledges at the flush. */
-    private static final class ListSink implements Sink {
+    private static final class ListSink implements Sink, Target {
         private final List<String> stored = new ArrayList<>();
         private final List<SendCallback> waiting = new ArrayList<>();
 
@@ -57,9 +66,24 @@ class ProduceRunTest {
             waiting.forEach(callback -> callback.onCompletion(new RecordMetadata("t", 0, 0, 0, false), null));
             waiting.clear();
         }
+
+        @Override
+        public Map<Integer, Long> ends() {
+            return Map.of(0, 0L);
+        }
+
+        @Override
+        public Unconfirmed readFrom(Map<Integer, Long> offsets) {
+            throw new AssertionError("all records were acknowledged");
+        }
+
+        @Override
+        public void abort() {
+            throw new AssertionError("no record fails");
+        }
     }
 
-    private ProduceRun run(String stdin, OnError onError) {
+    private ProduceRun run(String stdin, OnError onError) throws IOException {
         RecordTemplate template = new RecordTemplate("t", null, headers);
         Terminal terminal = fake.with(stdin, Map.of(), false);
         InputOpener opener = new InputOpener(format, template, new NdjsonParser(template, "/k", null), null, 100);
@@ -74,7 +98,16 @@ class ProduceRunTest {
                 return opener.open(file);
             }
         };
-        return new ProduceRun(terminal, sink, inputs, null, onError, false);
+        ImportProgress stored =
+                new ImportProgress(ImportBookmark.named("id", home.resolve("bookmark")), sink, Start.CONTINUE);
+        return new ProduceRun(
+                terminal,
+                isCheck ? null : new ProduceRun.Destination(sink, stored),
+                new TopicRules(120, 1, false, true),
+                inputs,
+                null,
+                onError,
+                false);
     }
 
     @Test
@@ -108,6 +141,35 @@ class ProduceRunTest {
         assertThat(fake.err())
                 .contains("millrace: (stdin):2: invalid JSON")
                 .contains("stopped at this line; 1 record before it is stored");
+    }
+
+    @Test
+    void continuesAfterTheCorrectedLineButNotAfterAChangeBeforeIt() throws IOException {
+        assertThat(run("{\"k\":1}\n{\"k\":2,}\n", OnError.STOP).run("t", List.of("-")))
+                .isEqualTo(ExitCode.REFUSED);
+        assertThat(fake.err()).contains("To continue, run the command again");
+        for (String changed : List.of("", "{\"k\":7}\n{\"k\":2}\n")) {
+            assertThatThrownBy(() -> run(changed, OnError.STOP).run("t", List.of("-")))
+                    .hasMessageContainingAll("no longer begins with the 1 record", "--restart");
+        }
+
+        assertThat(run("\n{\"k\":1}\r\n{\"k\":2}\r\n", OnError.STOP).run("t", List.of("-")))
+                .isEqualTo(ExitCode.OK);
+        assertThat(sink.stored).containsExactly("{\"k\":1}", "{\"k\":2}");
+    }
+
+    @Test
+    void aCheckReportsAllBadLinesAndSendsNothing() throws IOException {
+        isCheck = true;
+        String large = "{\"k\":\"" + "x".repeat(40) + "\"}";
+
+        assertThat(run("{}\n{\"k\":1}\n" + large, OnError.STOP).run("t", List.of("-")))
+                .isEqualTo(ExitCode.REFUSED);
+        assertThat(run("{\"k\":1}", OnError.STOP).run("t", List.of("-"))).isEqualTo(ExitCode.OK);
+
+        assertThat(fake.err())
+                .contains("(stdin):1: no value", "(stdin):3: the record is too large", "1 valid record, 2 bad lines");
+        assertThat(sink.stored).isEmpty();
     }
 
     @Test

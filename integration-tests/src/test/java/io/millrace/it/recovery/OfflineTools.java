@@ -7,6 +7,7 @@ import io.millrace.broker.command.InspectCommand;
 import io.millrace.broker.command.RecoverCommand;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.it.cluster.CliTool;
+import io.millrace.output.StandardOutput;
 import io.millrace.time.Time;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -51,7 +52,7 @@ final class OfflineTools {
     static CliTool.Run inspect(Path directory, String... options) {
         ByteArrayOutputStream records = new ByteArrayOutputStream();
         StringWriter err = new StringWriter();
-        int exitCode = run(new InspectCommand(records, Time.system()), err, err, directory, options);
+        int exitCode = run(new InspectCommand(new StandardOutput(records, () -> false), Time.system()), err, err, directory, options);
         return new CliTool.Run(exitCode, records.toString(StandardCharsets.UTF_8), err.toString());
     }
 

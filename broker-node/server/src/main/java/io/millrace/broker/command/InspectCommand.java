@@ -10,6 +10,8 @@ import io.millrace.broker.process.ExitCode;
 import io.millrace.broker.recovery.RecordExport;
 import io.millrace.error.FaultException;
 import io.millrace.output.ClosedPipeException;
+import io.millrace.output.ExportWriter;
+import io.millrace.output.StandardOutput;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.storage.Family;
@@ -112,19 +114,32 @@ public final class InspectCommand implements Callable<Integer> {
     @Spec
     private @Nullable CommandSpec spec;
 
-    private final OutputStream records;
+    private final StandardOutput records;
     private final Time time;
     private boolean isDamaged;
     private boolean isNewer;
 
     /** @param records receives an export */
-    public InspectCommand(OutputStream records, Time time) {
+    public InspectCommand(StandardOutput records, Time time) {
         this.records = records;
         this.time = time;
     }
 
     @Override
     public Integer call() {
+        boolean isWhole = false;
+        try {
+            int exitCode = run();
+            isWhole = exitCode == ExitCode.STOPPED.number();
+            return exitCode;
+        } finally {
+            if (!isWhole && export != null && export.format == ExportFormat.JSON) {
+                ExportWriter.markFailure(records);
+            }
+        }
+    }
+
+    private int run() {
         Path root = directory;
         if (root == null || spec == null) {
             throw new IllegalStateException("run by picocli");
