@@ -37,20 +37,64 @@ async function create(topic) {
 }
 
 const { UNAVAILABLE, DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED, UNKNOWN } = grpc.status;
+const BATCH_BYTES = 1_000_000;
+const BUFFER_BYTES = 32_000_000;
 const producer = randomUUID();
 let sequence = 0;
+const waiting = [];
+let bufferedBytes = 0;
+let isSending = false;
 
-/** Sends records until all of them are stored. Producer and sequence keep a second try from storing them twice. */
-async function publish(topic, records) {
-  const request = { topic, records, producer, sequence: sequence++ };
+/**
+ * Resolves when all the records are stored. Calls may be concurrent: they wait in a buffer while a request is in flight,
+ * and the next request carries them together, in their order. A call fails at once if the buffer is full.
+ */
+function publish(topic, records) {
+  const bytes = records.reduce((sum, record) => sum + sizeOf(record), 0);
+  if (bufferedBytes + bytes > BUFFER_BYTES) return Promise.reject(new Error('the buffer is full; nothing was sent'));
+  bufferedBytes += bytes;
+  return new Promise((resolve, reject) => {
+    waiting.push({ topic, records, bytes, resolve, reject });
+    if (!isSending) sendWaiting();
+  }).finally(() => (bufferedBytes -= bytes));
+}
+
+function sizeOf({ key, value, headers = [] }) {
+  return headers.reduce((sum, header) => sum + sizeOf(header), 100 + (key?.length ?? 0) + (value?.length ?? 0));
+}
+
+/** Sends one request at a time, because the broker refuses a sequence that another one has overtaken. */
+async function sendWaiting() {
+  isSending = true;
+  while (waiting.length > 0) {
+    const { topic } = waiting[0];
+    let bytes = 0;
+    const end = waiting.findIndex((each) => each.topic !== topic || (bytes += each.bytes) > BATCH_BYTES);
+    const calls = waiting.splice(0, end < 0 ? waiting.length : Math.max(end, 1));
+    try {
+      const results = await send({ topic, records: calls.flatMap((each) => each.records), producer, sequence: sequence++ });
+      for (const { records, resolve, reject } of calls) {
+        const failed = results.splice(0, records.length).find((result) => result.error);
+        if (failed) reject(new Error(failed.error.message));
+        else resolve();
+      }
+    } catch (error) {
+      calls.forEach((each) => each.reject(error));
+    }
+  }
+  isSending = false;
+}
+
+/** Retries for two minutes. Producer and sequence keep a second try from storing the records twice. */
+async function send(request) {
+  const deadline = Date.now() + 120_000; // An oversized request also fails with RESOURCE_EXHAUSTED.
   for (;;) {
     try {
       const { results } = await call(writing, 'publish', request);
-      const failed = results.find((result) => result.error);
-      if (!failed) return;
-      if (!failed.error.retryable) throw new Error(failed.error.message);
+      if (!results.some((result) => result.error?.retryable) || Date.now() > deadline) return results;
     } catch (error) {
-      if (![UNAVAILABLE, DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED, UNKNOWN].includes(error.code)) throw error;
+      const isWorthARetry = [UNAVAILABLE, DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED, UNKNOWN].includes(error.code);
+      if (!isWorthARetry || Date.now() > deadline) throw error;
     }
     await pause(200);
   }

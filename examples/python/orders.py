@@ -3,10 +3,13 @@
 python3 orders.py localhost:7070
 """
 
+import queue
 import sys
+import threading
 import time
 import uuid
 from collections.abc import Callable, Iterator
+from concurrent.futures import Future
 
 import grpc
 from millrace.v1 import (
@@ -44,7 +47,7 @@ def create(topic: str) -> None:
 
 
 class Publisher:
-    """Sends records until all of them are stored. Producer and sequence keep a second try from storing them twice."""
+    """Sends requests for one thread. Producer and sequence keep a second try from storing the records twice."""
 
     def __init__(self) -> None:
         self.producer = str(uuid.uuid4())
@@ -55,20 +58,62 @@ class Publisher:
         return produce_pb2.PublishRequest(topic=topic, records=records, producer=self.producer, sequence=self.sequence)
 
     def publish(self, topic: str, records: list) -> None:
+        for result in self.send(topic, records):
+            if result.HasField("error"):
+                raise RuntimeError(result.error.message)
+
+    def send(self, topic: str, records: list) -> list:
+        """Returns the result of each record, after retries for up to two minutes."""
         request = self.request(topic, records)
         deadline = time.monotonic() + 120  # An oversized request also fails with RESOURCE_EXHAUSTED.
         while True:
             try:
                 results = writing.Publish(request, timeout=30).results
-                failed = [result.error for result in results if result.HasField("error")]
-                if not failed:
-                    return
-                if not failed[0].retryable or time.monotonic() > deadline:
-                    raise RuntimeError(failed[0].message)
+                if not any(result.error.retryable for result in results) or time.monotonic() > deadline:
+                    return list(results)
             except grpc.RpcError as error:
                 if error.code() not in WORTH_A_RETRY or time.monotonic() > deadline:
                     raise
             time.sleep(0.2)
+
+
+class Producer:
+    """Buffers the records of any number of threads, and sends them in their order, one batch at a time."""
+
+    BATCH_BYTES = 1_000_000
+    BUFFER_RECORDS = 10_000
+
+    def __init__(self, topic: str) -> None:
+        self.topic = topic
+        self.publisher = Publisher()
+        self.waiting: queue.Queue[tuple[produce_pb2.PublishRecord, Future[int]]] = queue.Queue(self.BUFFER_RECORDS)
+        threading.Thread(target=self.run, daemon=True).start()
+
+    def send(self, record: produce_pb2.PublishRecord) -> Future[int]:
+        """Returns the future offset. Wait for it before the program ends. Raises queue.Full after a minute without room."""
+        stored: Future[int] = Future()
+        stored.set_running_or_notify_cancel()
+        self.waiting.put((record, stored), timeout=60)
+        return stored
+
+    def run(self) -> None:
+        while True:
+            batch = [self.waiting.get()]
+            size = batch[0][0].ByteSize()
+            while size < self.BATCH_BYTES and not self.waiting.empty():
+                batch.append(self.waiting.get())
+                size += batch[-1][0].ByteSize()
+            try:
+                results = self.publisher.send(self.topic, [record for record, _ in batch])
+            except Exception as error:
+                for _, stored in batch:
+                    stored.set_exception(error)
+                continue
+            for (_, stored), result in zip(batch, results, strict=True):
+                if result.HasField("error"):
+                    stored.set_exception(RuntimeError(result.error.message))
+                else:
+                    stored.set_result(result.offset)
 
 
 def read_all(topic: str) -> Iterator:
@@ -101,7 +146,9 @@ def main() -> None:
     orders = [
         produce_pb2.PublishRecord(key=customer.encode(), value=f"tea for {customer}".encode()) for customer in customers
     ]
-    Publisher().publish("orders", orders)
+    producer = Producer("orders")
+    for stored in [producer.send(order) for order in orders]:
+        stored.result()
     print(f"published {len(orders)} orders")
 
     print(f"the topic has {sum(1 for _ in read_all('orders'))} records")

@@ -21,7 +21,21 @@ function publishAll(topic, batches) {
   });
 }
 
+/** Calls that overlap, as in a server, are all stored once and in order. An invalid one fails alone. */
+async function publishConcurrently() {
+  const topic = `concurrent-${randomUUID()}`;
+  await call(admin, 'createTopic', { name: topic, partitions: 1 });
+  const values = Array.from({ length: 300 }, (_, number) => `${number}`);
+  const calls = values.map((value) => publish(topic, [{ value: Buffer.from(value) }]));
+  await assert.rejects(publish(topic, [{ value: Buffer.from('x'), partition: 7 }]));
+  await Promise.all(calls);
+  const stored = [];
+  await read(topic, 'all', (records) => stored.push(...records.map((record) => `${record.value}`)) >= 0);
+  assert.deepEqual(stored, values);
+}
+
 async function main() {
+  await publishConcurrently();
   const topic = `orders-${randomUUID()}`;
   await call(admin, 'createTopic', { name: topic, partitions: 4 });
 

@@ -5,13 +5,25 @@ PYTHONPATH=stubs:examples/python python3 client.py localhost:7070
 
 import json
 import uuid
+from concurrent.futures import ThreadPoolExecutor
 
 from millrace.v1 import admin_pb2, common_pb2, fetch_pb2, produce_pb2
 
-from orders import Publisher, admin, read, reading, writing
+from orders import Producer, Publisher, admin, read, reading, writing
+
+
+def publish_concurrently() -> None:
+    topic = f"concurrent-{uuid.uuid4()}"
+    admin.CreateTopic(admin_pb2.CreateTopicRequest(name=topic, partitions=1), timeout=30)
+    producer = Producer(topic)
+    records = [produce_pb2.PublishRecord(value=str(number).encode()) for number in range(300)]
+    with ThreadPoolExecutor(30) as threads:
+        offsets = list(threads.map(lambda record: producer.send(record).result(), records))
+    assert sorted(offsets) == list(range(300))
 
 
 def main() -> None:
+    publish_concurrently()
     topic = f"orders-{uuid.uuid4()}"
     admin.CreateTopic(admin_pb2.CreateTopicRequest(name=topic, partitions=4), timeout=30)
 

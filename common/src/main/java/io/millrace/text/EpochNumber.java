@@ -37,7 +37,8 @@ record EpochNumber(EpochUnit unit, Instant instant) {
     /** The forms of 2018013101, 310120180100 and 1801310100, each with optional seconds and their fraction. */
     private static final Pattern DATE_DIGITS = Pattern.compile(String.join(
             "|",
-            "(" + YEAR + MONTH + DAY + "|" + DAY + MONTH + YEAR + "|" + MONTH + DAY + YEAR + ")" + HOUR + "(" + MINUTE + SECONDS + ")?",
+            "(" + YEAR + MONTH + DAY + "|" + DAY + MONTH + YEAR + "|" + MONTH + DAY + YEAR + ")" + HOUR + "(" + MINUTE
+                    + SECONDS + ")?",
             "\\d\\d" + MONTH + DAY + HOUR + MINUTE + SECONDS));
 
     static boolean matches(String text) {
@@ -56,7 +57,8 @@ record EpochNumber(EpochUnit unit, Instant instant) {
                 EpochNumber read = parse(text, unit);
                 boolean isLikely =
                         seconds.compareTo(FIRST_LIKELY_SECOND) >= 0 && seconds.compareTo(END_LIKELY_SECOND) < 0;
-                if (!isLikely && DATE_DIGITS.matcher(number.toBigInteger().toString()).matches()) {
+                if (!isLikely
+                        && DATE_DIGITS.matcher(number.toBigInteger().toString()).matches()) {
                     throw new UnknownUnitException(Quote.of(text) + " is ambiguous: it looks like a date without"
                             + " separators, and " + reading(number, unit) + "; write a date such as 2001-01-08T00:00Z");
                 }

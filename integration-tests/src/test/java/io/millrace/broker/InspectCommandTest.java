@@ -33,7 +33,8 @@ final class InspectCommandTest {
 
     private Run inspect(String... options) {
         StringWriter text = new StringWriter();
-        CommandLine line = new CommandLine(new InspectCommand(new StandardOutput(OutputStream.nullOutputStream(), () -> false), Time.system()))
+        CommandLine line = new CommandLine(new InspectCommand(
+                        new StandardOutput(OutputStream.nullOutputStream(), () -> false), Time.system()))
                 .setOut(new PrintWriter(text))
                 .setErr(new PrintWriter(text));
         List<String> arguments = new java.util.ArrayList<>(List.of(options));

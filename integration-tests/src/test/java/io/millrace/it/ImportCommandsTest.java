@@ -41,7 +41,8 @@ final class ImportCommandsTest {
 
     private CliTool.Run run(int exitCode, String command, String input) {
         CliTool.Run run = cli.runWith(
-                input, command.replace("TOPIC", topic).replace("FILE", file.toString()).split(" ", -1));
+                input,
+                command.replace("TOPIC", topic).replace("FILE", file.toString()).split(" ", -1));
         assertThat(run.exitCode()).as("%s: %s", command, run).isEqualTo(exitCode);
         return run;
     }
@@ -62,7 +63,10 @@ final class ImportCommandsTest {
         run(0, "produce TOPIC-copy --keep-partitions", export);
 
         String position = "\"topic\":\"[^\"]*\"|\"leaderEpoch\":\\d+";
-        assertThat(run(0, "consume TOPIC-copy --format json").out().replaceAll(position, "").lines())
+        assertThat(run(0, "consume TOPIC-copy --format json")
+                        .out()
+                        .replaceAll(position, "")
+                        .lines())
                 .hasSize(3)
                 .hasSameElementsAs(export.replaceAll(position, "").lines().toList());
     }
@@ -89,7 +93,8 @@ final class ImportCommandsTest {
         // Only the broker can refuse this record, because its limit applies after compression.
         String produce = "produce TOPIC FILE --key /k --compression zstd";
         List<String> faulty = new ArrayList<>(lines);
-        faulty.set(900, "{\"k\":4,\"noise\":" + new Random(1).ints(20_000).boxed().toList() + "}");
+        faulty.set(
+                900, "{\"k\":4,\"noise\":" + new Random(1).ints(20_000).boxed().toList() + "}");
         Files.write(file, faulty);
         assertThat(run(5, produce).err()).contains("input.ndjson:901 was not stored", "run the command again");
 
@@ -100,7 +105,8 @@ final class ImportCommandsTest {
         for (int key = 0; key < 7; key++) {
             String field = "\"k\":" + key;
             assertThat(stored.stream().filter(line -> line.contains(field)))
-                    .containsExactlyElementsOf(lines.stream().filter(line -> line.contains(field)).toList());
+                    .containsExactlyElementsOf(
+                            lines.stream().filter(line -> line.contains(field)).toList());
         }
         assertThat(run(0, produce).err()).startsWith("2,000 records stored");
     }

@@ -226,7 +226,10 @@ final class SchemaCommandsTest {
         send(0, new byte[] {0, 0, 0, 0, 2, 6, 'a', 'd', 'a'}, new byte[] {0, 0, 0, 0, 1, 0, 0});
         run(0, "produce orders --tombstone tea");
         for (int recipe = 1; recipe <= 2; recipe++) {
-            String[] commands = PAGE.block("Copy records", recipe).strip().replace("millrace ", "").split(" \\| ", -1);
+            String[] commands = PAGE.block("Copy records", recipe)
+                    .strip()
+                    .replace("millrace ", "")
+                    .split(" \\| ", -1);
             run(0, "topic create orders-copy --partitions 1");
 
             run(0, commands[1], run(0, commands[0] + " --quiet"));

@@ -35,8 +35,8 @@ final class ExportParser implements RecordParser {
     /** The first fields of a file that the console has saved. Its timestamps are milliseconds. */
     private static final List<String> DOWNLOAD = List.of("partition", "offset", "timestamp", "key", "value");
 
-    private static final Set<String> CONTENT = Set.of(
-            "key", "keyBase64", "value", "valueBase64", "valuePrefix", "valueSuffix", "headers", "amqp");
+    private static final Set<String> CONTENT =
+            Set.of("key", "keyBase64", "value", "valueBase64", "valuePrefix", "valueSuffix", "headers", "amqp");
 
     /** What Kafka's protocol stores for a record without a timestamp. */
     private static final long NO_TIMESTAMP = -1;

@@ -43,7 +43,8 @@ public record InputOpener(
             return export(file);
         }
         if (template.keepsPartitions() && !file.content().examine((head, isAll) -> head.length == 0)) {
-            throw new UnreadableInputException("--keep-partitions requires an export, as 'consume --format json' writes it");
+            throw new UnreadableInputException(
+                    "--keep-partitions requires an export, as 'consume --format json' writes it");
         }
         boolean isNamedCsv = file.name().toLowerCase(Locale.ROOT).matches(".*\\.(csv|tsv)(\\.(gz|gzip|zst))?");
         return switch (format) {
@@ -77,8 +78,9 @@ public record InputOpener(
 
     private Opened export(InputFile file) throws IOException {
         if (parser.hasPointers()) {
-            throw new UnreadableInputException("is an export, whose records have their keys and timestamps; omit --key and"
-                    + " --timestamp, or use --format ndjson to store its lines as values");
+            throw new UnreadableInputException(
+                    "is an export, whose records have their keys and timestamps; omit --key and"
+                            + " --timestamp, or use --format ndjson to store its lines as values");
         }
         Opened opened = new InputOpener(format, template, new ExportParser(template), null, ExportParser.MAX_LINE_BYTES)
                 .json(file, file.content().examine(JsonForm::of));

@@ -103,8 +103,9 @@ public final class NdjsonParser implements RecordParser {
         }
         byte[] value = Arrays.copyOfRange(buffer, start, start + length);
         if (!hasPointers() && isOfExport(value)) {
-            throw new BadLineException("the line is a record of an export, unlike the first line; use --format records to"
-                    + " restore such records, or --format lines to store the lines as values");
+            throw new BadLineException(
+                    "the line is a record of an export, unlike the first line; use --format records to"
+                            + " restore such records, or --format lines to store the lines as values");
         }
         byte @Nullable [] keyBytes = keyPointer == null ? null : key(keyPointer, value);
         Long timestampMillis =

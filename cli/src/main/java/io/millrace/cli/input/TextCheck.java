@@ -25,7 +25,8 @@ public final class TextCheck {
         for (int at = 0; at < text.length(); at++) {
             if (Character.isSurrogate(text.charAt(at))) {
                 if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
-                    throw new BadLineException("the " + name + " is not valid Unicode: it contains an unpaired surrogate");
+                    throw new BadLineException(
+                            "the " + name + " is not valid Unicode: it contains an unpaired surrogate");
                 }
                 break;
             }

@@ -12,7 +12,11 @@ final class JsonRecordFormat implements RecordFormat {
     public void write(ConsumerRecord record, OutputStream out) throws IOException {
         try (ExportWriter line = new ExportWriter(out)) {
             line.position(
-                    record.topic(), record.partition(), record.offset(), record.timestampMillis(), record.leaderEpoch());
+                    record.topic(),
+                    record.partition(),
+                    record.offset(),
+                    record.timestampMillis(),
+                    record.leaderEpoch());
             line.content(record.key(), record.value());
             if (!record.headers().isEmpty()) {
                 for (Header header : record.headers()) {

@@ -296,10 +296,7 @@ public final class ConsumeCommand extends ClientCommand {
             ConsumeRun run = new ConsumeRun(
                     terminal,
                     decodes || isExact
-                            ? new DecodedSource(
-                                    source,
-                                    new Decoding(client, terminal, decodingMode()),
-                                    any -> true)
+                            ? new DecodedSource(source, new Decoding(client, terminal, decodingMode()), any -> true)
                             : source,
                     terminal.outIsTerminal() ? RecordFormat.legible(recordFormat()) : recordFormat(),
                     limit);

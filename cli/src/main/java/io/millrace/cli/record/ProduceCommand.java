@@ -48,8 +48,9 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "produce",
         header = "Write records to a topic from files or standard input.",
-        description = "Reads JSON, CSV, lines of text, or an export of records. Input compressed with gzip or zstd is decompressed"
-                + " automatically. A record is acknowledged after a majority of replicas have written it to disk.",
+        description =
+                "Reads JSON, CSV, lines of text, or an export of records. Input compressed with gzip or zstd is decompressed"
+                        + " automatically. A record is acknowledged after a majority of replicas have written it to disk.",
         footer = {
             "",
             "Formats:",
@@ -126,8 +127,9 @@ public final class ProduceCommand extends ClientCommand {
     @Option(
             names = "--timestamp-unit",
             paramLabel = "UNIT",
-            description = "Unit of Unix times: ${COMPLETION-CANDIDATES}. By default, the size of a number determines it,"
-                    + " and an ambiguous number is an invalid line.")
+            description =
+                    "Unit of Unix times: ${COMPLETION-CANDIDATES}. By default, the size of a number determines it,"
+                            + " and an ambiguous number is an invalid line.")
     private @Nullable EpochUnit timeUnit;
 
     @Mixin

@@ -216,7 +216,8 @@ final class ProduceRun {
                 throw new BadLineException(reader.problem());
             }
             ProducerRecord record = opened.parser().parse(reader.buffer(), reader.start(), reader.length());
-            Line line = new Line(file.name(), reader.lineNumber(), opened.parser().source());
+            Line line =
+                    new Line(file.name(), reader.lineNumber(), opened.parser().source());
             byte[] value = record.value();
             if (encoder != null && value != null) {
                 encoder.add(value, result -> sendEncoded(record, result, line));
@@ -399,7 +400,8 @@ final class ProduceRun {
             say(
                     isEndOfInput
                             ? "stopped there; " + before()
-                            : "stopped at this line; " + before() + "; correct it, or use --on-error skip to skip bad lines");
+                            : "stopped at this line; " + before()
+                                    + "; correct it, or use --on-error skip to skip bad lines");
         }
         if (!advice.isEmpty()) {
             terminal.err().println("  " + advice);
@@ -416,7 +418,10 @@ final class ProduceRun {
                 .collect(Collectors.joining(", and "));
         return new CliException(
                 report.exitCode(),
-                first.place() + (first.error().effect() == Effect.NOT_WRITTEN ? " was not stored: " : " may have been stored: ")
+                first.place()
+                        + (first.error().effect() == Effect.NOT_WRITTEN
+                                ? " was not stored: "
+                                : " may have been stored: ")
                         + report.clause() + "; stopped sending; in total, " + totals + indented(advice),
                 first.error());
     }

@@ -16,8 +16,9 @@ final class ResumeOptions {
     @Option(
             names = "--bookmark",
             paramLabel = "FILE",
-            description = "Store the progress in this file. If it exists, skip the records that are stored. By default, an"
-                    + " import of files keeps its progress in ~/.config/millrace/imports until it is complete.")
+            description =
+                    "Store the progress in this file. If it exists, skip the records that are stored. By default, an"
+                            + " import of files keeps its progress in ~/.config/millrace/imports until it is complete.")
     private @Nullable Path file;
 
     @Option(names = "--restart", description = "Import all records, even those that an earlier run has stored.")

@@ -39,8 +39,8 @@ record TopicRules(int maxBytes, int partitions, boolean needsPartition, boolean 
         }
         return bytes + BatchHeader.SIZE < maxBytes
                 ? null
-                : "the record is too large: it has " + Figures.count(bytes) + " bytes, and a batch of the topic at most "
-                        + Figures.count(maxBytes) + " (max.batch.bytes)";
+                : "the record is too large: it has " + Figures.count(bytes)
+                        + " bytes, and a batch of the topic at most " + Figures.count(maxBytes) + " (max.batch.bytes)";
     }
 
     static long length(byte @Nullable [] bytes) {

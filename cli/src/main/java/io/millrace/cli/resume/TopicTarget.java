@@ -84,7 +84,8 @@ public record TopicTarget(MillraceClient client, TopicDescription topic, Termina
                 wasCaughtUp |= consumer.progress().isCaughtUp();
             }
         }
-        if (records < expected && settings.getOrDefault("cleanup.policy", "compact").contains("compact")) {
+        if (records < expected
+                && settings.getOrDefault("cleanup.policy", "compact").contains("compact")) {
             // A record that compaction has removed would be sent again, and would replace its key's later value.
             terminal.err()
                     .println("millrace: warning: compaction may have removed records of the stopped import, so its last"

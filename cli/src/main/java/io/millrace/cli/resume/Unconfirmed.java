@@ -46,8 +46,9 @@ public final class Unconfirmed {
         if (isEmpty()) {
             return false;
         }
-        long wanted =
-                (comparesTimes && timestampMillis != null) ? Fingerprints.with(fingerprint, timestampMillis) : fingerprint;
+        long wanted = (comparesTimes && timestampMillis != null)
+                ? Fingerprints.with(fingerprint, timestampMillis)
+                : fingerprint;
         int first = firstNotBelow(wanted);
         int next = first == sorted.length ? first : first + taken[first];
         if (next == sorted.length || sorted[next] != wanted) {

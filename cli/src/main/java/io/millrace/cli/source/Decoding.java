@@ -115,8 +115,7 @@ public final class Decoding {
 
     private DecodedRecord decodeNext() {
         if (!decoded.hasNext()) {
-            decoded =
-                    isExact() ? client.decodeExact(List.copyOf(pending)) : client.decode(List.copyOf(pending));
+            decoded = isExact() ? client.decodeExact(List.copyOf(pending)) : client.decode(List.copyOf(pending));
         }
         try {
             return decoded.next();

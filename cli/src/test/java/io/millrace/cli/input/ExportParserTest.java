@@ -28,12 +28,24 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Records survive an export and an import unchanged. */
 class ExportParserTest {
-    private static final String LINE = "{\"topic\":\"a\",\"partition\":3,\"offset\":7,\"timestamp\":\"1970-01-01T00:00:01Z\","
-            + "\"leaderEpoch\":1,\"key\":\"k\",\"value\":{\"n\": 1.0}}\n";
+    private static final String LINE =
+            "{\"topic\":\"a\",\"partition\":3,\"offset\":7,\"timestamp\":\"1970-01-01T00:00:01Z\","
+                    + "\"leaderEpoch\":1,\"key\":\"k\",\"value\":{\"n\": 1.0}}\n";
     private static final List<String> SPACE = List.of("", "", "", " ", "\t", "\n", "\r\n", "\u2003", "\f", "\uFEFF");
     private static final List<String> SCALARS = List.of(
-            "null", "true", "-0", "1.50", "1E400", "\"\"", "\"\\u00e9\\/\"", "\"\u00e9\ud83d\ude80\"", "\"\\ud800\"", "\"}]\"", "NaN",
-            "\"\0\"", "\"\u2028\"");
+            "null",
+            "true",
+            "-0",
+            "1.50",
+            "1E400",
+            "\"\"",
+            "\"\\u00e9\\/\"",
+            "\"\u00e9\ud83d\ude80\"",
+            "\"\\ud800\"",
+            "\"}]\"",
+            "NaN",
+            "\"\0\"",
+            "\"\u2028\"");
 
     private InputFormat format = InputFormat.AUTO;
     private @Nullable String keyPointer;
@@ -49,8 +61,9 @@ class ExportParserTest {
         };
         List<ProducerRecord> records = new ArrayList<>();
         try (InputFile file = InputFile.of("export", in, null)) {
-            InputOpener.Opened opened =
-                    new InputOpener(format, template, new NdjsonParser(template, keyPointer, null), null, 1000).open(file);
+            InputOpener.Opened opened = new InputOpener(
+                            format, template, new NdjsonParser(template, keyPointer, null), null, 1000)
+                    .open(file);
             RecordReader reader = opened.reader();
             while (reader.next()) {
                 assertThat(reader.problem()).isNull();
@@ -72,14 +85,21 @@ class ExportParserTest {
         assertThat(imported(export.toByteArray()))
                 .map(each -> text(each.partition(), each.timestampMillis(), each.key(), each.value(), each.headers()))
                 .isEqualTo(records.stream()
-                        .map(each -> text(each.partition(), each.timestampMillis(), each.key(), each.value(), each.headers()))
+                        .map(each -> text(
+                                each.partition(), each.timestampMillis(), each.key(), each.value(), each.headers()))
                         .toList());
     }
 
     private static String text(
-            @Nullable Integer partition, @Nullable Long time, byte @Nullable [] key, byte @Nullable [] value, List<Header> headers) {
+            @Nullable Integer partition,
+            @Nullable Long time,
+            byte @Nullable [] key,
+            byte @Nullable [] value,
+            List<Header> headers) {
         return partition + " " + time + " " + hex(key) + " " + hex(value) + " "
-                + headers.stream().map(each -> each.key() + "=" + hex(each.value())).toList();
+                + headers.stream()
+                        .map(each -> each.key() + "=" + hex(each.value()))
+                        .toList();
     }
 
     private static String hex(byte @Nullable [] bytes) {
@@ -123,7 +143,8 @@ class ExportParserTest {
         return switch (depth == 0 ? 0 : random.nextInt(4)) {
             case 0 -> pick(random, SCALARS);
             case 1 -> "[" + json(random, depth - 1) + "," + space + json(random, depth - 1) + "]";
-            default -> "{\"" + pick(random, List.of("value", "", "\\ud800")) + "\":" + space + json(random, depth - 1) + "}";
+            default ->
+                "{\"" + pick(random, List.of("value", "", "\\ud800")) + "\":" + space + json(random, depth - 1) + "}";
         };
     }
 

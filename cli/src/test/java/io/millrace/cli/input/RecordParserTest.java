@@ -105,7 +105,8 @@ class RecordParserTest {
         assertThatThrownBy(() -> new Timestamps().parseMillis("2018013101")).hasMessageContaining("--timestamp-unit");
         assertThat(new Timestamps(null, EpochUnit.SECONDS).parseMillis("2018013101"))
                 .isEqualTo(2_018_013_101_000L);
-        assertThat(new Timestamps(null, EpochUnit.MILLISECONDS).parseMillis("1000")).isEqualTo(1000);
+        assertThat(new Timestamps(null, EpochUnit.MILLISECONDS).parseMillis("1000"))
+                .isEqualTo(1000);
     }
 
     @Test

@@ -106,7 +106,8 @@ class OutputTest {
                 .contains("\"key\":null,\"value\":\"{not json\"}");
         assertThat(print(RecordFormat.json(), record(null, bytes("17")))).contains("\"value\":\"17\"}");
         assertThat(print(RecordFormat.json(), record(null, bytes("{} {}")))).contains("\"value\":\"{} {}\"}");
-        assertThat(print(RecordFormat.json(), record(null, bytes("  {}\r")))).contains("\"value\":{},\"valuePrefix\":\"  \",\"valueSuffix\":\"\\r\"}");
+        assertThat(print(RecordFormat.json(), record(null, bytes("  {}\r"))))
+                .contains("\"value\":{},\"valuePrefix\":\"  \",\"valueSuffix\":\"\\r\"}");
         assertThat(print(RecordFormat.json(), record(null, bytes("{\n}")))).contains("\"value\":\"{\\n}\"}");
         assertThat(print(RecordFormat.json(), record(new byte[] {-1}, null)))
                 .contains("\"keyBase64\":\"/w==\",\"value\":null}");
@@ -158,7 +159,7 @@ class OutputTest {
         String json = RecordJson.of(message).replaceAll("\\s+", "");
         assertThat(json)
                 .contains("\"key\":\"ada\",\"value\":{\"n\":1.50},\"valuePrefix\":\"\",\"valueSuffix\":\"\\r\","
- + "\"headers\":[{\"key\":\"h\",\"value\":\"[1]\"}]");
+                        + "\"headers\":[{\"key\":\"h\",\"value\":\"[1]\"}]");
         assertThat(RecordYaml.of(message)).contains("key: \"ada\"\nvalue:\n  \"n\": 1.50\n");
         record Parked(byte[] key) {}
         assertThat(RecordJson.of(new Parked(new byte[] {-1}))).contains("\"keyBase64\" : \"/w==\"");

@@ -34,10 +34,12 @@ class ImportProgressTest {
 
     /** Partitions, and the records that are in flight to each of them. */
     private static final class Topic implements Target {
-        final List<List<ConsumerRecord>> logs =
-                Stream.<List<ConsumerRecord>>generate(ArrayList::new).limit(PARTITIONS).toList();
-        final List<Deque<ProducerRecord>> inFlight =
-                Stream.<Deque<ProducerRecord>>generate(ArrayDeque::new).limit(PARTITIONS).toList();
+        final List<List<ConsumerRecord>> logs = Stream.<List<ConsumerRecord>>generate(ArrayList::new)
+                .limit(PARTITIONS)
+                .toList();
+        final List<Deque<ProducerRecord>> inFlight = Stream.<Deque<ProducerRecord>>generate(ArrayDeque::new)
+                .limit(PARTITIONS)
+                .toList();
 
         RecordMetadata append(int partition, ProducerRecord record) {
             List<ConsumerRecord> log = logs.get(partition);
@@ -82,8 +84,12 @@ class ImportProgressTest {
         boolean hasOtherProducer = random.nextInt(3) == 0;
         // Many records are equal, and the topic has all of them already from a complete import.
         List<List<ProducerRecord>> sources = Stream.generate(() -> Stream.generate(() -> new ProducerRecord(
-                                "t", null, hasTimes ? (Long) random.nextLong(2) : null, null,
-                                new byte[] {(byte) random.nextInt(1, 4)}, List.of()))
+                                "t",
+                                null,
+                                hasTimes ? (Long) random.nextLong(2) : null,
+                                null,
+                                new byte[] {(byte) random.nextInt(1, 4)},
+                                List.of()))
                         .limit(40)
                         .toList())
                 .limit(PARTITIONS)
@@ -112,19 +118,22 @@ class ImportProgressTest {
     }
 
     private static ProducerRecord keyed(ProducerRecord record, int source) {
-        return new ProducerRecord("t", null, record.timestampMillis(), new byte[] {(byte) source}, record.value(), List.of());
+        return new ProducerRecord(
+                "t", null, record.timestampMillis(), new byte[] {(byte) source}, record.value(), List.of());
     }
 
     private static List<String> content(Topic topic) {
         return topic.logs.stream()
                 .flatMap(List::stream)
                 .filter(each -> each.key() != null)
-                .map(each -> each.partition() + " " + each.timestampMillis() + " " + Objects.requireNonNull(each.value())[0])
+                .map(each ->
+                        each.partition() + " " + each.timestampMillis() + " " + Objects.requireNonNull(each.value())[0])
                 .toList();
     }
 
     /** Interleaves the sources anew, and stops or crashes after some records. Returns whether the import is complete. */
-    private boolean run(List<List<ProducerRecord>> sources, Topic topic, Random random, int stopsAfter) throws IOException {
+    private boolean run(List<List<ProducerRecord>> sources, Topic topic, Random random, int stopsAfter)
+            throws IOException {
         try (ImportBookmark bookmark = bookmark()) {
             ImportProgress progress = new ImportProgress(bookmark, topic, Start.CONTINUE);
             int[] next = new int[PARTITIONS];
@@ -132,7 +141,8 @@ class ImportProgressTest {
                 int source = random.nextInt(PARTITIONS);
                 if (next[source] < sources.get(source).size()) {
                     ProducerRecord record = keyed(sources.get(source).get(next[source]++), source);
-                    var unused = progress.add(source, record, () -> topic.inFlight.get(source).add(record));
+                    var unused = progress.add(
+                            source, record, () -> topic.inFlight.get(source).add(record));
                     read++;
                 }
                 topic.deliver(random.nextInt(PARTITIONS), random.nextInt(2), progress);

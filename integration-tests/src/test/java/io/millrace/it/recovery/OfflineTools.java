@@ -52,7 +52,12 @@ final class OfflineTools {
     static CliTool.Run inspect(Path directory, String... options) {
         ByteArrayOutputStream records = new ByteArrayOutputStream();
         StringWriter err = new StringWriter();
-        int exitCode = run(new InspectCommand(new StandardOutput(records, () -> false), Time.system()), err, err, directory, options);
+        int exitCode = run(
+                new InspectCommand(new StandardOutput(records, () -> false), Time.system()),
+                err,
+                err,
+                directory,
+                options);
         return new CliTool.Run(exitCode, records.toString(StandardCharsets.UTF_8), err.toString());
     }
 
