@@ -56,7 +56,7 @@ interface Action {
   confirm?: string;
   fields?: Field[];
   /** Works out what the action would do, and changes nothing. Returns undefined if there is nothing to do yet. */
-  plan: (values: Values) => Plan | Promise<Plan> | undefined;
+  plan: (values: Values) => Plan | Promise<Plan | undefined> | undefined;
 }
 
 interface Plan {
