@@ -53,7 +53,7 @@ final class ProduceOutcomeIT {
             }
             assertThat(run.exitCode()).isEqualTo(4);
             assertThat(run.err())
-                    .contains("stopped sending; in total, ", "may have been stored.\n", "--bookmark ")
+                    .contains("stopped sending; in total, ", "may have been stored\n", "--bookmark ")
                     .doesNotContain("not stored");
         }
     }
