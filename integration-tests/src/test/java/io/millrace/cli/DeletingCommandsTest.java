@@ -42,12 +42,7 @@ final class DeletingCommandsTest {
             entry("queue purge", List.of("QUEUE", "QUEUE --dead")),
             entry("queue return", List.of()), // QueueCommandsTest has the cases that need consent.
             entry("schema delete", List.of("subject", "subject --permanent")),
-            entry(
-                    "topic alter",
-                    List.of(
-                            "TOPIC --set retention.bytes=1KiB",
-                            "TOPIC --set cleanup.policy=compact",
-                            "TOPIC --reset retention.millis")),
+            entry("topic alter", List.of("TOPIC --set retention.bytes=1KiB", "TOPIC --set cleanup.policy=compact")),
             entry("topic delete", List.of("TOPIC")),
             entry("topic erase", List.of("TOPIC --key k", "TOPIC --partition 0 --offset 0")),
             entry("topic trim", List.of("TOPIC --before end")));
@@ -136,6 +131,7 @@ final class DeletingCommandsTest {
             }
             run(millrace, 0, "consume TOPIC --group TOPIC-reader --max 1");
             run(millrace, 0, "topic alter TOPIC --set retention.millis=7d --set retention.bytes=1GB");
+            run(millrace, 0, "topic alter TOPIC --reset retention.millis"); // The default is unlimited.
 
             DELETING.forEach((command, uses) -> uses.forEach(arguments ->
                     assertThat(run(millrace, 2, command + " " + arguments)).contains("--yes")));
