@@ -173,14 +173,27 @@ public final class Admin extends ClusterAdmin {
     }
 
     /**
-     * Adds partitions to a topic. Keys may map to different partitions afterwards. Not allowed if the topic has a keyed
-     * work queue.
+     * Adds partitions to a topic, and keeps the order of each key. With placement MODULO, that needs a multiple of the present
+     * number.
      *
      * @param count the new total number of partitions
+     * @throws InvalidRequestException if the order would break, or the topic is compacted and has records
      */
     public TopicDescription addPartitions(String name, int count) {
-        AddPartitionsRequest request =
-                AddPartitionsRequest.newBuilder().setName(name).setCount(count).build();
+        return addPartitions(name, count, false);
+    }
+
+    /** As {@link #addPartitions(String, int)}, even if a key's new records can then be read before its old ones. */
+    public TopicDescription addPartitionsAllowingReordering(String name, int count) {
+        return addPartitions(name, count, true);
+    }
+
+    private TopicDescription addPartitions(String name, int count, boolean allowsReordering) {
+        AddPartitionsRequest request = AddPartitionsRequest.newBuilder()
+                .setName(name)
+                .setCount(count)
+                .setAllowReordering(allowsReordering)
+                .build();
         TopicDescription topic = Wire.topic(
                 brokers.call(Unary.of(getAddPartitionsMethod()), request).getTopic());
         cluster.forget(name);

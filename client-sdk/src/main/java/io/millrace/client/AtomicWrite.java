@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
  * clients write based on the same state, only one succeeds:
  *
  * <pre>{@code
- * TopicPartition account = new TopicPartition("accounts", 3);
+ * TopicPartition account = client.partitionOf("accounts", key);
  * client.newAtomicWrite()
  *         .ifEndsAt(account, seenEnd)
- *         .add(ProducerRecord.of("accounts", withdrawal).toPartition(3))
+ *         .add(ProducerRecord.of("accounts", key, withdrawal))
  *         .send();
  * }</pre>
  *

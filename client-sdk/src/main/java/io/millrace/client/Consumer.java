@@ -14,6 +14,7 @@ import io.millrace.protocol.Faults;
 import io.millrace.replay.Bookmarks;
 import io.millrace.replay.ReplayPlanner;
 import io.millrace.replay.Span;
+import io.millrace.replay.Splits;
 import io.millrace.time.Backoff;
 import io.millrace.v1.GroupFence;
 import io.millrace.v1.Mark;
@@ -140,6 +141,7 @@ public final class Consumer implements AutoCloseable {
         replayer = null;
         session.retain(ids(assigned));
         session.mergeByTime(false);
+        session.order(Splits.NONE);
         wanted.forEach(this::add);
     }
 
@@ -275,6 +277,10 @@ public final class Consumer implements AutoCloseable {
         } catch (FaultException e) {
             throw Failures.of(e);
         }
+    }
+
+    Splits splits(String topic) {
+        return image(topic).splits();
     }
 
     private TopicImage currentImage(String topic) {

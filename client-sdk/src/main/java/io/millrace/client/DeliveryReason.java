@@ -41,6 +41,8 @@ public record DeliveryReason(
         /** The group's offset is outside the log, so it needs a reset. Takes precedence over {@link #CAUGHT_UP}. */
         OUT_OF_RANGE,
         /** All unread records are in or behind an open transaction. Takes precedence over {@link #NO_MEMBERS}. */
-        OPEN_TRANSACTION
+        OPEN_TRANSACTION,
+        /** The partition was added, and the group has not committed its parent up to the split. */
+        AWAITS_PARENT
     }
 }

@@ -47,6 +47,7 @@ final class Failures {
                     BROKER_ID_IN_USE,
                     STALE_BROKER -> new InternalErrorException(fault, cause);
             case INVALID_REQUEST,
+                    PARTITION_SPLIT,
                     UNSUPPORTED_VERSION,
                     UNKNOWN_TOPIC,
                     UNKNOWN_PARTITION,

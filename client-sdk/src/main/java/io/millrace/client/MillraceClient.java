@@ -9,6 +9,8 @@ import io.millrace.client.transport.ConnectionSettings;
 import io.millrace.client.transport.Connections;
 import io.millrace.client.transport.TlsFiles;
 import io.millrace.common.Threads;
+import io.millrace.error.FaultException;
+import io.millrace.protocol.Faults;
 import io.millrace.time.Backoff;
 import io.millrace.time.Time;
 import java.security.SecureRandom;
@@ -134,6 +136,26 @@ public final class MillraceClient extends AdminApis implements AutoCloseable {
                 name + "-producer-" + producers.incrementAndGet());
         resources.add(producer::close, producer.closed);
         return producer;
+    }
+
+    /**
+     * Returns the partition to which Millrace's producers write a key now, for example for {@link AtomicWrite#ifEndsAt}. It
+     * asks a broker, because the partition can change when the topic grows.
+     *
+     * @throws InvalidRequestException if the topic does not exist, or its placement is CLIENT
+     */
+    public TopicPartition partitionOf(String topic, byte[] key) {
+        try {
+            int partition =
+                    cluster.current(topic, config.requestTimeout().toNanos()).partitionOf(key);
+            if (partition < 0) {
+                throw Faults.invalid(
+                        "topic/" + topic, "the topic's placement is CLIENT, so its keys have no partitions");
+            }
+            return new TopicPartition(topic, partition);
+        } catch (FaultException e) {
+            throw Failures.of(e);
+        }
     }
 
     /** Starts building a conditional, all-or-nothing write. */

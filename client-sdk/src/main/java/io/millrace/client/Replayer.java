@@ -12,6 +12,7 @@ import io.millrace.replay.CompactionGaps;
 import io.millrace.replay.ReplayPlan;
 import io.millrace.replay.ReplayPlanner;
 import io.millrace.replay.Span;
+import io.millrace.replay.Splits;
 import io.millrace.v1.Mark;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -85,10 +86,11 @@ final class Replayer {
         Map<TopicPartition, Claim> claims = replay.group != null && replay.from instanceof Bound.Point start
                 ? positions.claim(replay.group, claimant, partitions(replay.topic, numbers), start.point())
                 : Map.of();
-        this.plan = planner.plan(
-                numbers,
-                start(replay.from, numbers, claims),
-                replay.follows ? null : Objects.requireNonNullElse(replay.to, Bound.END));
+        Bound to = replay.follows ? null : Objects.requireNonNullElse(replay.to, Bound.END);
+        Splits splits = consumer.splits(replay.topic);
+        this.plan =
+                planner.plan(numbers, start(replay.from, numbers, claims), to).ordered(replay.topic, splits, to);
+        session.order(splits);
         this.report = replay.reportName == null
                 ? null
                 : new ReplayReport(replay.reportName, replay.topic, positions, groups, claimant);
@@ -234,6 +236,9 @@ final class Replayer {
         }
         nextCheckNanos = cluster.nanos() + CHECK_NANOS;
         List<TopicPartition> fresh = added.beside(consumer.assignment());
+        if (!fresh.isEmpty()) {
+            session.order(consumer.splits(replay.topic));
+        }
         if (replay.group == null) {
             fresh.forEach(each -> consumer.add(each, topicId, Span.endless(each.partition(), 0), null));
         } else if (!fresh.isEmpty()

@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * @param colocated up to 100 topics that are colocated with this one; set only by {@link Admin#describeTopic}
  * @param readOnly whether {@link Admin#setReadOnly} has made the topic refuse new records
  * @param mirror null unless an existing link mirrors the topic, or has mirrored it
+ * @param splits of the partitions that were added, sorted by partition
+ * @param keyOrderBroken whether the topic has records from before an addition of partitions that did not keep the order of
+ *     keys; set only by {@link Admin#describeTopic}
  */
 public record TopicDescription(
         String name,
@@ -32,7 +35,12 @@ public record TopicDescription(
         String balance,
         List<String> colocated,
         boolean readOnly,
-        @Nullable Mirror mirror) {
+        @Nullable Mirror mirror,
+        List<Split> splits,
+        boolean keyOrderBroken) {
+    /** An added partition continues keys of its parent. Readers begin it when they have passed this offset of the parent. */
+    public record Split(int partition, int parent, long offset) {}
+
     /**
      * Where a topic is copied from. {@link Mirrors#describe(String, String)} returns the lag.
      *

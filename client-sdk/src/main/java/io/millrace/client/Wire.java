@@ -3,6 +3,7 @@ package io.millrace.client;
 import io.millrace.client.admin.MirrorTopic;
 import io.millrace.client.transport.SameName;
 import io.millrace.client.transport.StatusTranslator;
+import io.millrace.replay.Splits;
 import io.millrace.v1.StartPoint;
 import io.millrace.v1.TopicMirror;
 import java.time.Instant;
@@ -48,6 +49,7 @@ final class Wire {
     }
 
     static TopicDescription topic(io.millrace.v1.TopicDescription topic) {
+        Splits splits = Splits.of(topic.getSplits());
         return new TopicDescription(
                 topic.getName(),
                 StatusTranslator.hex(topic.getId()),
@@ -60,7 +62,13 @@ final class Wire {
                 topic.getBalance(),
                 List.copyOf(topic.getColocatedList()),
                 topic.getReadOnly(),
-                topic.hasMirror() ? mirror(topic.getMirror()) : null);
+                topic.hasMirror() ? mirror(topic.getMirror()) : null,
+                topic.getSplits().getSplitsList().stream()
+                        .map(one -> new TopicDescription.Split(one.getPartition(), one.getParent(), one.getOffset()))
+                        .toList(),
+                topic.getPartitionsList().stream()
+                        .anyMatch(one ->
+                                one.getLogEnd() > 0 && splits.isUnordered(one.getPartition(), one.getLogStart())));
     }
 
     private static TopicDescription.Mirror mirror(TopicMirror wire) {

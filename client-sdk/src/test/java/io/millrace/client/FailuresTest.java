@@ -55,6 +55,7 @@ class FailuresTest {
         "CANCELLED, CancelledException, false",
         "TOPIC_NOT_READY, RetriableException, true",
         "GROUP_NOT_READY, RetriableException, true",
+        "PARTITION_SPLIT, InvalidRequestException, false",
     })
     void givesEachCodeItsClass(ErrorCode code, String type, boolean retryable) {
         MillraceException made = Failures.of(Fault.of(code, "topic/t", "text"), null);

@@ -59,6 +59,7 @@ final class AddedPartitionsTest {
                 .addPartitions(AddPartitionsRequest.newBuilder()
                         .setName(topic)
                         .setCount(count)
+                        .setAllowReordering(true)
                         .build());
     }
 

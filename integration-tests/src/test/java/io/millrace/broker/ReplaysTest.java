@@ -539,11 +539,11 @@ final class ReplaysTest {
         write(0, 4);
         var from = merged(read(whole()));
         cluster.stop(3);
-        client.admin().addPartitions(topic, 5);
+        client.admin().addPartitionsAllowingReordering(topic, 5);
         write(4, 6);
         producer.send(record(4, "added")).join();
         var to = read(whole()).get(0).getEnd();
-        client.admin().addPartitions(topic, 6);
+        client.admin().addPartitionsAllowingReordering(topic, 6);
         producer.send(record(5, "late")).join();
         write(6, 8);
         assertRange(
@@ -688,7 +688,7 @@ final class ReplaysTest {
                     .as("a heartbeat")
                     .matches(each -> each.getCaughtUp() && each.getBookmark().getMarksCount() == 0);
 
-            client.admin().addPartitions(topic, 5);
+            client.admin().addPartitionsAllowingReordering(topic, 5);
             producer.send(record(4, "added")).join();
             SubscribeResponse added = Stream.generate(stream::next)
                     .filter(each -> each.getRecordsCount() > 0)

@@ -29,6 +29,7 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.it.faults.testbed.Records;
 import io.millrace.protocol.Faults;
+import io.millrace.replication.state.NewBatch;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.RegisterSchemaRequest;
 import io.millrace.v1.SchemaServiceGrpc;
@@ -172,6 +173,6 @@ final class SchemaValidationTest {
         return broker.broker
                 .core()
                 .plainRecords()
-                .publish(Caller.BROKER, TOPIC, records, null, deadlineNanos, Runnable::run);
+                .publish(Caller.BROKER, TOPIC, records, null, NewBatch.NOT_ROUTED, deadlineNanos, Runnable::run);
     }
 }

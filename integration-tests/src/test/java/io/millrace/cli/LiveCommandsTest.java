@@ -91,7 +91,7 @@ class LiveCommandsTest {
         String[] args = (command.formatted(orders) + " --from start --max 4").split(" ", -1);
         CompletableFuture<Integer> exitCode = CompletableFuture.supplyAsync(() -> run(fake.plain(), args));
         await().until(() -> fake.out().contains("milk"));
-        client.admin().addPartitions(orders, 3);
+        client.admin().addPartitionsAllowingReordering(orders, 3);
         try (Producer producer = client.newProducer()) {
             send(producer, 2, "dan", "coffee", "web");
         }

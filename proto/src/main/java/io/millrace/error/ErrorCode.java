@@ -59,6 +59,10 @@ public enum ErrorCode {
             "The log end offset differs from the expected offset; the error contains the actual value."),
     GROUP_HAS_MEMBERS(
             36, Retry.NEVER, "The operation is not allowed while the group has members. Stop the members first."),
+    PARTITION_SPLIT(
+            37,
+            Retry.NEVER,
+            "Partitions were added. A batch must be routed again, or a claim repeated once the group has read the parent."),
 
     NOT_LEADER(40, Retry.ELSEWHERE, "This broker is not the leader of the shard."),
     SHARD_UNAVAILABLE(41, Retry.SAME, "The shard currently has no leader, or is quarantined."),

@@ -57,6 +57,11 @@ public record Span(
         return new Span(partition, from, isFromStart, end, stops, needsFetch, times, hasDeleted, goal);
     }
 
+    /** Returns this span with nothing to read before it is caught up. */
+    Span emptied() {
+        return new Span(partition, from, isFromStart, from, stops, needsFetch, times, hasDeleted, goal);
+    }
+
     /** Returns a span without an end, which is caught up from the beginning. */
     public static Span endless(int partition, long from) {
         return endless(partition, from, CompactionGaps.UNREAD);

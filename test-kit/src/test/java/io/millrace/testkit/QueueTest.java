@@ -137,7 +137,8 @@ class QueueTest {
         ConcurrentLinkedQueue<Integer> partitions = new ConcurrentLinkedQueue<>();
         try (QueueWorker worker = client.work(queue).handle(message -> partitions.add(message.partition()))) {
             awaitDone(client, queue, 100);
-            assertThat(client.admin().addPartitions(topic, 5).partitions()).hasSize(5);
+            assertThat(client.admin().addPartitionsAllowingReordering(topic, 5).partitions())
+                    .hasSize(5);
             publish(second(millrace), topic, 100, 500, 20);
             awaitDone(client, queue, 500);
         }

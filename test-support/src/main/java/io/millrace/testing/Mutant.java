@@ -19,6 +19,7 @@ import javax.tools.ToolProvider;
 public final class Mutant extends URLClassLoader {
     private static final List<String> COPIED = List.of(
             "io.millrace.replication.",
+            "io.millrace.replay.",
             "io.millrace.broker.",
             "io.millrace.amqp.",
             "io.millrace.tiered.",

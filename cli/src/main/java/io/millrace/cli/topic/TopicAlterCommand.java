@@ -50,9 +50,16 @@ final class TopicAlterCommand extends ClientCommand {
     @Option(
             names = "--partitions",
             paramLabel = "N",
-            description = "New total number of partitions. The number can only be increased, and not if the topic"
-                    + " has a work queue with per-key ordering. Keys may map to different partitions afterwards.")
+            description =
+                    "New total number of partitions. It can only be increased. Keys keep their order if it is multiplied,"
+                            + " or if the topic's placement is ranges. A compacted topic with records cannot grow.")
     private int partitions;
+
+    @Option(
+            names = "--allow-reordering",
+            description =
+                    "Add the partitions even if a key's new records can then be read before its old ones, in every replay.")
+    private boolean allowsReordering;
 
     @Option(
             names = "--balance",
@@ -86,6 +93,7 @@ final class TopicAlterCommand extends ClientCommand {
     protected void check() {
         boolean isOnlyBalance =
                 set.isEmpty() && reset.isEmpty() && partitions == 0 && beside.isEmpty() && !isReadOnly && !isWritable;
+        rejectIf(allowsReordering && partitions == 0, "--allow-reordering requires --partitions");
         rejectIf(isReadOnly && isWritable, "--read-only cannot be combined with --writable");
         rejectIf(isForAll != name.isEmpty(), "specify either a TOPIC or --all");
         rejectIf(isForAll && !isOnlyBalance, "--all can be combined only with --balance");
@@ -110,7 +118,9 @@ final class TopicAlterCommand extends ClientCommand {
             print("topic " + name + " is colocated with topic " + beside);
         }
         if (partitions != 0) {
-            TopicDescription grown = client.admin().addPartitions(name, partitions);
+            TopicDescription grown = allowsReordering
+                    ? client.admin().addPartitionsAllowingReordering(name, partitions)
+                    : client.admin().addPartitions(name, partitions);
             print("topic " + grown.name() + " has " + grown.partitions().size() + " partitions");
             PlacementNote.of(grown).ifPresent(terminal.err()::println);
         }

@@ -100,6 +100,10 @@ final class TopicDescribeCommand extends ListingCommand {
             print("mirror       " + mirror.state() + ", from topic " + mirror.sourceName() + " by link " + mirror.link()
                     + (mirror.problem().isEmpty() ? "" : ": " + Legible.text(mirror.problem())));
         }
+        if (topic.keyOrderBroken()) {
+            print(
+                    "key order    broken: partitions were added, and a key's newer records can be read before its older ones");
+        }
         print("keeps        " + kept(topic.effectiveConfig()));
         long records = topic.partitions().stream()
                 .mapToLong(PartitionDescription::records)
@@ -149,6 +153,10 @@ final class TopicDescribeCommand extends ListingCommand {
                     time(partition.retention().expires()));
         }
         print(table);
+        for (TopicDescription.Split split : topic.splits()) {
+            print("partition " + split.partition() + ": split from partition " + split.parent() + " at offset "
+                    + Figures.count(split.offset()));
+        }
         for (PartitionDescription partition : topic.partitions()) {
             for (PartitionDescription.Pin pin : partition.retention().pins()) {
                 print("partition " + partition.partition() + ": expired records are kept for "

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.millrace.client.transport.BrokerAddress;
 import io.millrace.record.KeyHash;
 import io.millrace.record.KeyRanges;
+import io.millrace.replay.Splits;
 import io.millrace.v1.PartitionDescription;
 import io.millrace.v1.Placement;
 import io.millrace.v1.TopicDescription;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param id 16 bytes
  * @param ranges for the placement RANGES; otherwise {@code null}
+ * @param splits the order among the partitions, if some were added
  * @param deduplicates false: message ids have no effect
  * @param leaders by partition; {@code null}: unknown
  * @param leaderIds the broker ids of the leaders, also of those without a known address; -1: unknown
@@ -27,6 +29,7 @@ public record TopicImage(
         ByteString id,
         Placement placement,
         @Nullable KeyRanges ranges,
+        Splits splits,
         boolean deduplicates,
         @Nullable BrokerAddress[] leaders,
         int[] leaderIds,
@@ -66,6 +69,7 @@ public record TopicImage(
                 topic.getId(),
                 topic.getPlacement(),
                 ranges,
+                Splits.of(topic.getSplits()),
                 !topic.getIgnoresMessageIds(),
                 leaders,
                 leaderIds,
@@ -104,6 +108,7 @@ public record TopicImage(
     TopicImage withLeader(int partition, @Nullable BrokerAddress leader) {
         @Nullable BrokerAddress[] changed = leaders.clone();
         changed[partition] = leader;
-        return new TopicImage(name, id, placement, ranges, deduplicates, changed, leaderIds, epochs, fetchedAtNanos);
+        return new TopicImage(
+                name, id, placement, ranges, splits, deduplicates, changed, leaderIds, epochs, fetchedAtNanos);
     }
 }

@@ -52,6 +52,10 @@ final class PartitionFetch {
     /** Whether the reader does not know of the partition yet. It is not fetched, and reports no failure. */
     private boolean suspended;
 
+    /** Whether a replay has not reached the split of this partition in its parent. */
+    private boolean awaitsParent;
+
+    private long nextSplit = Long.MAX_VALUE;
     /** Whether its chunks were discarded to make room. It is fetched again when the reader wants its records. */
     private boolean evicted;
 
@@ -285,7 +289,20 @@ final class PartitionFetch {
     }
 
     boolean isHeld() {
-        return held || suspended;
+        return held || suspended || awaitsParent;
+    }
+
+    void awaitParent(boolean on) {
+        awaitsParent = on;
+    }
+
+    boolean awaitsParent() {
+        return awaitsParent;
+    }
+
+    /** Returns whether all records below an offset were delivered, as far as they are in the span. */
+    boolean hasPassed(long offset) {
+        return position() >= Math.min(offset, span().stop());
     }
 
     void suspend(boolean on) {
@@ -321,7 +338,7 @@ final class PartitionFetch {
                 && !evicted
                 && !suspended
                 && failure == null
-                && (fetchOffset < span().stop() || cursor.isUnchecked());
+                && ((fetchOffset < span().stop() && !awaitsParent) || cursor.isUnchecked());
     }
 
     /**
@@ -381,7 +398,7 @@ final class PartitionFetch {
 
     /** Returns whether a response or the plan of a replay has shown that there are records to fetch. */
     boolean hasKnownBacklog() {
-        return fetchOffset < (logEnd < 0 ? span().to().getNext() : Math.min(logEnd, span().stop()));
+        return !awaitsParent && fetchOffset < (logEnd < 0 ? span().to().getNext() : Math.min(logEnd, span().stop()));
     }
 
     /** Orders partitions by how long they have waited for a request, and then for records. */
@@ -458,5 +475,19 @@ final class PartitionFetch {
     /** Returns the leader epoch of the batch before the position; -1: unknown. */
     int leaderEpoch() {
         return cursor.leaderEpoch();
+    }
+
+    /** Notes that another partition waits until this one has passed an offset. */
+    void noteSplit(long offset) {
+        nextSplit = Math.min(nextSplit, offset);
+    }
+
+    void forgetSplit() {
+        nextSplit = Long.MAX_VALUE;
+    }
+
+    /** Returns the distance to the next split at which another partition begins. */
+    long offsetsToSplit() {
+        return nextSplit - position();
     }
 }

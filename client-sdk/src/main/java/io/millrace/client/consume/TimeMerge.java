@@ -51,11 +51,13 @@ final class TimeMerge {
         prefetched.limitShares(Math.max(1, shareBytes / 4));
     }
 
-    /** Returns how many records the partition may add to a new lookahead now. */
+    /** Returns how many records the partition may add to a new lookahead now. It ends at a split, where a child joins the merge. */
     int demand(PartitionFetch partition) {
         return partition.lookahead() != null || partition.isHeld()
                 ? 0
-                : (int) Math.max(1, fillBytes(partition) / Lookahead.RECORD_OVERHEAD_BYTES);
+                : (int) Math.max(
+                        1,
+                        Math.min(partition.offsetsToSplit(), fillBytes(partition) / Lookahead.RECORD_OVERHEAD_BYTES));
     }
 
     /** Returns the limit of the records of a new lookahead, and also that of their overhead. */

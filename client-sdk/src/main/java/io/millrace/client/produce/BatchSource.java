@@ -1,6 +1,8 @@
 package io.millrace.client.produce;
 
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -128,12 +130,23 @@ final class BatchSource {
     /** Replaces a batch that is known not to be written with smaller ones. */
     List<OutboundBatch> split(OutboundBatch batch, int pieceBytes) {
         List<OutboundBatch> pieces = batch.split(pieceBytes);
+        replace(batch, pieces);
+        return pieces;
+    }
+
+    /** Replaces a batch that is known not to be written with one for each partition of its records in another layout. */
+    Map<Integer, OutboundBatch> reroute(OutboundBatch batch, int partition, KeyLayout next) {
+        Map<Integer, OutboundBatch> pieces = batch.reroute(partition, next);
+        replace(batch, pieces.values());
+        return pieces;
+    }
+
+    private void replace(OutboundBatch batch, Collection<OutboundBatch> pieces) {
         for (OutboundBatch piece : pieces) {
             budget.overdraw(piece.allChargedBytes());
             gate.add(piece.generation());
         }
         end(batch, false);
-        return pieces;
     }
 
     /** Called when the batch has ended and its callbacks have returned. */

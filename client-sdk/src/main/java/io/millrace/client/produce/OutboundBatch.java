@@ -9,9 +9,14 @@ import io.millrace.record.BatchReader;
 import io.millrace.record.Compression;
 import io.millrace.record.DecodeLimits;
 import io.millrace.record.RecordHeader;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +32,10 @@ final class OutboundBatch {
     private final BatchBuilder builder;
     private @Nullable Object[] slots = new Object[64];
     private long[] timestamps = new long[64];
+
+    private @Nullable KeyLayout layout;
+    /** The records whose partition the caller has set. */
+    private final BitSet pinned = new BitSet();
 
     /** Bytes reserved in the memory budget: at least the size of the builder's array. */
     private int chargedBytes;
@@ -68,9 +77,13 @@ final class OutboundBatch {
             byte @Nullable [] key,
             byte @Nullable [] value,
             List<RecordHeader> headers,
-            @Nullable Object slot) {
+            @Nullable Object slot,
+            boolean isPinned) {
         builder.append(timestamp, key, value, headers);
         int at = builder.recordCount() - 1;
+        if (isPinned) {
+            pinned.set(at);
+        }
         if (at == slots.length) {
             slots = Arrays.copyOf(slots, at * 2);
             timestamps = Arrays.copyOf(timestamps, at * 2);
@@ -93,16 +106,65 @@ final class OutboundBatch {
             int bytes = reader.recordBytes() + RECORD_MARGIN_BYTES;
             if (piece == null || piece.sizeInBytes() + (long) bytes > pieceBytes) {
                 leftBytes -= piece == null ? 0 : piece.sizeInBytes() - BatchHeader.SIZE;
-                piece = new OutboundBatch(Math.max(BatchHeader.SIZE + bytes, Math.min(pieceBytes, leftBytes)));
-                piece.begin(generation, deadlineNanos).isPiece = true;
-                piece.lastFault = lastFault;
+                piece = piece(Math.max(BatchHeader.SIZE + bytes, Math.min(pieceBytes, leftBytes)), layout());
                 pieces.add(piece);
             }
-            piece.append(timestamps[i], reader.key(), reader.value(), reader.headers(), slots[i]);
-            piece.chargedSlotBytes += slotBytes / recordCount();
+            copy(reader, i, piece);
         }
-        pieces.forEach(each -> each.slotBytes = each.chargedSlotBytes);
         return pieces;
+    }
+
+    /**
+     * As {@link #split}, but returns one batch for each partition that the records have in another layout.
+     *
+     * @param partition of this batch. Records without a key stay there
+     */
+    Map<Integer, OutboundBatch> reroute(int partition, KeyLayout next) {
+        ByteBuffer bytes = builder.build(Compression.NONE);
+        BatchReader reader = new BatchReader(OWN_BATCH);
+        int[] targets = new int[recordCount()];
+        Map<Integer, Integer> sizes = new HashMap<>();
+        reader.open(bytes, 0);
+        for (int i = 0; reader.next(); i++) {
+            int found = pinned.get(i) ? partition : next.partitionOf(reader.key(), reader.headers());
+            targets[i] = found >= 0 ? found : partition % next.partitionCount();
+            sizes.merge(targets[i], reader.recordBytes() + RECORD_MARGIN_BYTES, Integer::sum);
+        }
+        Map<Integer, OutboundBatch> pieces = new HashMap<>();
+        sizes.forEach((target, size) -> pieces.put(target, piece(BatchHeader.SIZE + size, next)));
+        reader.open(bytes, 0);
+        for (int i = 0; reader.next(); i++) {
+            copy(reader, i, Objects.requireNonNull(pieces.get(targets[i])));
+        }
+        return pieces;
+    }
+
+    private OutboundBatch piece(int bytes, KeyLayout ofLayout) {
+        OutboundBatch piece = new OutboundBatch(bytes).begin(generation, deadlineNanos);
+        piece.isPiece = true;
+        piece.lastFault = lastFault;
+        piece.layout = ofLayout;
+        return piece;
+    }
+
+    private void copy(BatchReader record, int index, OutboundBatch piece) {
+        piece.append(
+                timestamps[index], record.key(), record.value(), record.headers(), slots[index], pinned.get(index));
+        piece.chargedSlotBytes += slotBytes / recordCount();
+        piece.slotBytes = piece.chargedSlotBytes;
+    }
+
+    KeyLayout layout() {
+        return Objects.requireNonNull(layout);
+    }
+
+    void layout(KeyLayout ofRecords) {
+        layout = ofRecords;
+    }
+
+    /** Returns the number of partitions among which the producer has chosen; 0: the caller has set those of all records. */
+    int routedAmong() {
+        return pinned.cardinality() == recordCount() ? 0 : layout().partitionCount();
     }
 
     /** Makes the sender split this batch before it is sent again. */
@@ -253,6 +315,8 @@ final class OutboundBatch {
     void clear() {
         Arrays.fill(slots, 0, builder.recordCount(), null);
         builder.clear();
+        pinned.clear();
+        layout = null;
         slotBytes = 0;
         chargedSlotBytes = 0;
         maxBytes = Integer.MAX_VALUE;

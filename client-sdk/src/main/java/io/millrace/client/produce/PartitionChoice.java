@@ -5,7 +5,6 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.protocol.Faults;
 import io.millrace.record.RecordHeader;
-import io.millrace.record.ReservedHeaders;
 import io.millrace.v1.Placement;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +18,12 @@ final class PartitionChoice {
      *     and none is set
      */
     static int of(
-            TopicQueues queues, TopicImage image, int partition, byte @Nullable [] key, List<RecordHeader> headers) {
+            TopicQueues queues,
+            TopicImage image,
+            KeyLayout layout,
+            int partition,
+            byte @Nullable [] key,
+            List<RecordHeader> headers) {
         if (partition >= 0) {
             if (!image.hasPartition(partition)) {
                 throw Faults.failed(
@@ -29,9 +33,7 @@ final class PartitionChoice {
             }
             return partition;
         }
-        // Messages with the same id and no key must go to the same partition, to detect the duplicate.
-        byte[] chooser = key == null && !headers.isEmpty() ? ReservedHeaders.messageId(headers) : key;
-        int byKey = chooser == null ? -1 : image.partitionOf(chooser);
+        int byKey = layout.partitionOf(key, headers);
         if (byKey >= 0) {
             return byKey;
         }
@@ -40,6 +42,6 @@ final class PartitionChoice {
                     "topic/" + image.name(),
                     "the topic's placement is CLIENT, so each record must specify a partition");
         }
-        return queues.chooseWithoutKey(image.partitionCount());
+        return queues.chooseWithoutKey(layout.partitionCount());
     }
 }

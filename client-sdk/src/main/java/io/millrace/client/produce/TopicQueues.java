@@ -1,6 +1,11 @@
 package io.millrace.client.produce;
 
+import io.millrace.client.cluster.TopicImage;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +28,8 @@ final class TopicQueues {
 
     private volatile Choice chosen;
 
+    private final AtomicReference<@Nullable KeyLayout> layout = new AtomicReference<>();
+
     /** A partition, and its {@link PartitionQueue#turn} when it was selected. */
     private record Choice(int partition, int turn) {}
 
@@ -32,6 +39,28 @@ final class TopicQueues {
         this.topic = topic;
         this.batches = batches;
         this.early = early;
+    }
+
+    String name() {
+        return topic;
+    }
+
+    /** Returns the layout by which records are routed; null: none was routed yet. */
+    @Nullable
+    KeyLayout layout() {
+        return layout.get();
+    }
+
+    /** As {@link #layout()}. The first record takes it from this metadata. */
+    KeyLayout layoutOr(TopicImage image) {
+        if (layout.get() == null) {
+            layout.compareAndSet(null, new KeyLayout(image));
+        }
+        return Objects.requireNonNull(layout.get());
+    }
+
+    void layout(KeyLayout next) {
+        layout.set(next);
     }
 
     /** Returns the topic's metadata, and the records that wait for it. */
@@ -53,7 +82,7 @@ final class TopicQueues {
             PartitionQueue found = partition < present.length ? present[partition] : null;
             if (found == null) {
                 @Nullable PartitionQueue[] grown = Arrays.copyOf(present, Math.max(present.length, partition + 1));
-                found = new PartitionQueue(topic, partition, batches);
+                found = new PartitionQueue(this, partition, batches);
                 grown[partition] = found;
                 queues = grown;
             }
@@ -92,5 +121,11 @@ final class TopicQueues {
                 action.accept(each);
             }
         }
+    }
+
+    List<PartitionQueue> all() {
+        List<PartitionQueue> all = new ArrayList<>();
+        forEach(all::add);
+        return all;
     }
 }

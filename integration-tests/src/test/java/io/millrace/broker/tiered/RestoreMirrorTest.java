@@ -28,6 +28,7 @@ import io.millrace.client.admin.Restore;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.BatchHeader;
 import io.millrace.record.Compression;
+import io.millrace.replay.Splits;
 import io.millrace.replication.read.MirrorStatus;
 import io.millrace.replication.state.EpochStart;
 import io.millrace.replication.state.mode.WriteMode;
@@ -126,7 +127,7 @@ class RestoreMirrorTest {
                         link.name(),
                         new Mirror.Origin(link.sourceClusterId(), null, TOPIC),
                         Placement.MODULO,
-                        new MirrorChanges.Shape(KeyRange.divide(1), Map.of(), 1_000_000)));
+                        new MirrorChanges.Shape(KeyRange.divide(1), Map.of(), 1_000_000, Splits.NONE)));
         awaitMode(TOPIC, WriteMode.MIRROR);
     }
 

@@ -55,6 +55,7 @@ import io.millrace.it.faults.workload.NativeTransactions;
 import io.millrace.it.faults.workload.Registrations;
 import io.millrace.it.faults.workload.RepeatedRequests;
 import io.millrace.it.faults.workload.ShareGroup;
+import io.millrace.it.faults.workload.SplitTopic;
 import java.time.Duration;
 import java.util.List;
 import org.apache.kafka.clients.consumer.GroupProtocol;
@@ -72,6 +73,7 @@ final class Catalog {
             RepeatedRequests::new,
             NativeGroup::new,
             GrowingTopic::new,
+            SplitTopic::new,
             (round, seed) -> new KafkaGroup(GroupProtocol.CLASSIC, round, seed),
             (round, seed) -> new KafkaGroup(GroupProtocol.CONSUMER, round, seed),
             ShareGroup::new,

@@ -300,7 +300,7 @@ final class NewFeatures {
         assertThat(admin.alterTopicConfig("mail", Map.of("cleanup.policy", "none"), List.of())
                         .config())
                 .containsEntry("cleanup.policy", "none");
-        assertThat(admin.addPartitions("jobs", 2).placement()).isEqualTo(Placement.RANGES);
+        assertThat(admin.addPartitionsAllowingReordering("jobs", 2).placement()).isEqualTo(Placement.RANGES);
         StoredData.write(client, new TopicPartition("jobs", 1), 0, 1);
         EVENTUALLY.untilAsserted(
                 () -> assertThat(jobs(QueueInspector.View.READY)).containsExactly(0L));

@@ -14,6 +14,7 @@ import io.millrace.broker.name.Namespace;
 import io.millrace.broker.produce.PlainRecords;
 import io.millrace.client.admin.Access;
 import io.millrace.client.admin.Quotas;
+import io.millrace.replication.state.NewBatch;
 import io.millrace.schemas.format.SchemaType;
 import io.millrace.schemas.registry.SchemaRegistry;
 import io.millrace.schemas.state.RegistryException;
@@ -103,7 +104,14 @@ final class RegistryApiTest {
                 null,
                 0);
         assertThat(core().plainRecords()
-                        .publish(inside, "_schemas", List.of(record), null, deadline(), Runnable::run)
+                        .publish(
+                                inside,
+                                "_schemas",
+                                List.of(record),
+                                null,
+                                NewBatch.NOT_ROUTED,
+                                deadline(),
+                                Runnable::run)
                         .join()
                         .get(0)
                         .fault())

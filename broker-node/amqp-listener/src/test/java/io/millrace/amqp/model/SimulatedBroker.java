@@ -37,6 +37,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /** One process of a broker: the real delivery code, on simulated threads. */
@@ -82,6 +83,7 @@ final class SimulatedBroker {
                 new CoordinatorThread(newThread(300 * MICROS), time, simulation::nanos),
                 shards,
                 loader,
+                (parent, queue, child) -> new CompletableFuture<>(),
                 cluster.feedMemory());
         this.streams = new WorkStreams(id, partitions, dispatch, loader);
     }

@@ -256,9 +256,20 @@ public final class DirectoryRecovery {
                             PartitionSteps.creation(plan.after(), part.shard(), topics));
             for (Partition partition : PartitionRow.all(rows)) {
                 if (part.alignment().owned().containsKey(partition.id())) {
-                    plan.gap().apply(rows, partition, part.term(), part.timeMicros());
+                    plan.gap().apply(rows, withoutLostSplit(rows, partition), part.term(), part.timeMicros());
                 }
             }
         }
+    }
+
+    /** A partition would refuse all routed records for ever if it kept a split that the recovered metadata lacks. */
+    private Partition withoutLostSplit(Rows rows, Partition partition) {
+        Topic topic = plan.after().topic(partition.id().topic());
+        if (topic == null || partition.write().partitionCount() <= topic.plannedCount()) {
+            return partition;
+        }
+        Partition unsplit = partition.with(partition.write().splitIntoAtMost(topic.plannedCount()));
+        PartitionRow.put(rows, unsplit);
+        return unsplit;
     }
 }

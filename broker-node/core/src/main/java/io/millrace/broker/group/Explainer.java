@@ -7,10 +7,12 @@ import io.millrace.broker.group.state.GroupView.MemberView;
 import io.millrace.broker.group.state.GroupView.SeatView;
 import io.millrace.broker.metadata.routing.PositionStanding;
 import io.millrace.error.Fault;
+import io.millrace.replay.Splits;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Explains why the records of partitions are not delivered to a group, from one snapshot of the group. Pure. */
@@ -25,12 +27,19 @@ public final class Explainer {
     private final boolean isShare;
     private final boolean isRebalancing;
     private final long wallMillis;
+    private final Function<GroupPartition, Splits.@Nullable Split> awaited;
 
     /**
      * @param group null: it has no members
      * @param wallMillis time of the snapshot, for comparison with timestamps of other brokers
+     * @param awaited returns the split that the group has to pass before it begins a partition
      */
-    Explainer(@Nullable GroupView group, boolean isShare, long wallMillis) {
+    Explainer(
+            @Nullable GroupView group,
+            boolean isShare,
+            long wallMillis,
+            Function<GroupPartition, Splits.@Nullable Split> awaited) {
+        this.awaited = awaited;
         this.isShare = isShare;
         this.claims = group != null && group.claims();
         this.isRebalancing = group != null && group.isRebalancing();
@@ -101,7 +110,10 @@ public final class Explainer {
         if (owner == null) {
             return plain(Reason.BEING_ASSIGNED, "The partition is being assigned and has no owner yet.");
         }
-        return ofOwner(standing, seat, owner);
+        Splits.Split split = claims && standing.ownerEpoch() < seat.epoch() ? awaited.apply(partition) : null;
+        return split == null
+                ? ofOwner(standing, seat, owner)
+                : plain(Reason.AWAITS_PARENT, ParentPositions.describe(split));
     }
 
     private static String outOfRange(PositionStanding standing) {

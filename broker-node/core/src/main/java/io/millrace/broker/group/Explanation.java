@@ -24,6 +24,7 @@ public record Explanation(Reason reason, @Nullable UUID member, long sinceMillis
         BEING_ASSIGNED,
         OWNER_AWAY,
         BEING_RELEASED,
+        AWAITS_PARENT,
         NOT_CLAIMED,
         IN_HAND,
         OWNER_IDLE,

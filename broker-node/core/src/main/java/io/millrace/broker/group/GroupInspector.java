@@ -204,7 +204,18 @@ public record GroupInspector(
 
     /** Returns an explainer of why partitions of the group deliver nothing. */
     public Explainer explainer(Description group) {
-        return new Explainer(group.view(), group.summary().isShare(), wallClock.millis());
+        Map<UUID, Map<Integer, PositionStanding>> standings = new HashMap<>();
+        for (GroupPartition one : group.partitions()) {
+            PartitionId id = one.standing().partition();
+            standings.computeIfAbsent(id.topic(), any -> new HashMap<>()).put(id.number(), one.standing());
+        }
+        return new Explainer(group.view(), group.summary().isShare(), wallClock.millis(), one -> {
+            PartitionId id = one.standing().partition();
+            Topic topic = partitions.image().topic(id.topic());
+            return topic == null
+                    ? null
+                    : ParentPositions.awaited(topic, id.number(), standings.getOrDefault(id.topic(), Map.of()), true);
+        });
     }
 
     /**

@@ -17,6 +17,7 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.protocol.Faults;
+import io.millrace.replay.Splits;
 import io.millrace.replication.GroupStanding;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.state.CommandOutcome;
@@ -27,12 +28,14 @@ import io.millrace.replication.state.Subscription;
 import io.millrace.replication.state.Subscription.Start;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -44,6 +47,8 @@ import java.util.stream.Collectors;
  */
 public record Positions(
         Partitions partitions, Groups groups, Fetches fetches, GroupPositions everywhere, LongSupplier nanos) {
+    private static final long PARENT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     /** @param ownerEpoch 0: one above the current epoch */
     public record ClaimPart(String topic, int partition, long ownerEpoch) {}
 
@@ -66,7 +71,8 @@ public record Positions(
 
     /**
      * Claims partitions. Members claim under the epochs that their coordinator assigned. Other callers claim under the
-     * next epochs; for them the group, and positions at {@code start}, are created if there are none.
+     * next epochs; for them the group, and positions at {@code start}, are created if there are none. A member cannot claim an
+     * added partition before the group has committed its parent up to their split.
      */
     public List<Answer<ShardCommand.PositionClaimed>> claim(
             Caller caller, String groupName, UUID member, StartPoint start, List<ClaimPart> parts, long deadlineNanos) {
@@ -82,10 +88,23 @@ public record Positions(
                 .collect(Collectors.groupingBy(ClaimPart::topic))
                 .forEach((topic, some) -> begun.put(
                         topic, ItemResult.attempt(() -> begin(caller, groupName, group, start, some, deadlineNanos))));
+        Map<String, ItemResult<Map<Integer, Splits.Split>>> waiting = new HashMap<>();
         List<Supplier<ShardCommand.PositionClaimed>> claimed = new ArrayList<>();
         for (ClaimPart part : parts) {
             claimed.add(attempt(part.topic(), part.partition(), deadlineNanos, () -> {
                 Place place = partitions.place(caller, null, part.topic(), part.partition());
+                if (isMember && !place.topic().splits().before(part.partition()).isEmpty()) {
+                    Splits.Split split = waiting.computeIfAbsent(
+                                    part.topic(),
+                                    any -> ItemResult.attempt(
+                                            () -> waiting(group, place.topic(), parts, deadlineNanos)))
+                            .get()
+                            .get(part.partition());
+                    if (split != null) {
+                        throw Faults.failed(
+                                ErrorCode.PARTITION_SPLIT, place.resource(), ParentPositions.describe(split));
+                    }
+                }
                 if (part.ownerEpoch() == 0 && !isChosen(place, group)) {
                     var unused = Objects.requireNonNull(begun.get(part.topic())).get();
                     if (start instanceof StartPoint.AtOffset) {
@@ -107,6 +126,20 @@ public record Positions(
             answers.add(answer(caller.qualify(groupName), () -> asReadable(caller, group, part, result.get())));
         }
         return answers;
+    }
+
+    /** A parent without a leader must not delay the claims of other partitions, so its child is refused soon. */
+    private Map<Integer, Splits.Split> waiting(UUID group, Topic topic, List<ClaimPart> parts, long deadlineNanos) {
+        List<Integer> numbers = parts.stream()
+                .filter(part -> part.topic().equals(topic.name()))
+                .map(ClaimPart::partition)
+                .toList();
+        if (Collections.max(numbers) >= topic.partitions().size()) {
+            throw Faults.failed(ErrorCode.TOPIC_NOT_READY, topic.resource(), "Partitions are being added. Try again.");
+        }
+        long now = nanos.getAsLong();
+        return new ParentPositions(everywhere)
+                .waiting(group, topic, numbers, now + Math.min(deadlineNanos - now, PARENT_TIMEOUT_NANOS));
     }
 
     /** Returns a claim as readers see the log: expired records are lost to the group, though they may still be stored. */

@@ -83,6 +83,7 @@ public record Appends(
      * @param anyFirstSequence whether an unknown producer may begin at another sequence than 0, as Kafka allows it
      * @param requestHash see {@link Producer.Content#hash}
      * @param isCopy whether the broker has copied the records from another topic, so that only its own size limit applies
+     * @param routedAmong see {@link NewBatch#routedAmong()}
      */
     public record Received(
             Place place,
@@ -91,13 +92,27 @@ public record Appends(
             boolean anyFirstSequence,
             TimestampLimits timestamps,
             int requestHash,
-            boolean isCopy) {
+            boolean isCopy,
+            int routedAmong) {
         public Received(Place place, ByteBuffer batch, long expectedEnd) {
-            this(place, batch, expectedEnd, false, TimestampLimits.NONE, Producer.Content.NO_HASH, false);
+            this(
+                    place,
+                    batch,
+                    expectedEnd,
+                    false,
+                    TimestampLimits.NONE,
+                    Producer.Content.NO_HASH,
+                    false,
+                    NewBatch.NOT_ROUTED);
         }
 
         Received asCopy() {
-            return new Received(place, batch, expectedEnd, anyFirstSequence, timestamps, requestHash, true);
+            return new Received(
+                    place, batch, expectedEnd, anyFirstSequence, timestamps, requestHash, true, routedAmong);
+        }
+
+        public Received routedAmong(int count) {
+            return new Received(place, batch, expectedEnd, anyFirstSequence, timestamps, requestHash, isCopy, count);
         }
     }
 
@@ -110,10 +125,11 @@ public record Appends(
             int partition,
             ByteBuffer batch,
             long expectedEnd,
+            int routedAmong,
             long deadlineNanos) {
         try {
             Place place = partitions.placeToWrite(caller, topicId, topic, partition);
-            return append(order, new Received(place, batch, expectedEnd), deadlineNanos);
+            return append(order, new Received(place, batch, expectedEnd).routedAmong(routedAmong), deadlineNanos);
         } catch (FaultException e) {
             return CompletableFuture.failedFuture(e);
         }
@@ -215,7 +231,8 @@ public record Appends(
             ByteBuffer batch = BatchBuilder.inTransaction(checked.bytes(), producer.producerId(), producer.epoch());
             return new NewBatch(received.place().id(), batch, NewBatch.ANY_END)
                     .in(transaction)
-                    .measured(checked.timestamps());
+                    .measured(checked.timestamps())
+                    .routedAmong(checked.routedAmong());
         };
         return inOrder(
                 order, received, () -> checkedHere(received, deadlineNanos).thenApply(inTransaction), deadlineNanos);
@@ -478,7 +495,8 @@ public record Appends(
         MessageIds ids = hasIds ? MessageIds.of(batch, TimeUnit.MILLISECONDS.toMicros(config.idWindowMillis())) : null;
         return measured(
                 new NewBatch(received.place().id(), batch, received.expectedEnd(), ids, received.anyFirstSequence())
-                        .withRequestHash(received.requestHash()),
+                        .withRequestHash(received.requestHash())
+                        .routedAmong(received.routedAmong()),
                 timestamps);
     }
 

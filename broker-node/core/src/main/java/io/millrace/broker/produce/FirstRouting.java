@@ -5,19 +5,23 @@ import com.google.common.cache.CacheBuilder;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.produce.PlainRecords.Plain;
 import io.millrace.replication.state.Producer.Content;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /**
- * Routes a retry of a numbered request as its first attempt was routed, even if partitions were added since. Only a
- * partition detects duplicates, so records that went to another one would be stored twice.
+ * Sends the records of a numbered request that are stored already to the partitions that have them, even if partitions
+ * were added since. Only a partition detects duplicates, so records that went to another one would be stored twice.
  *
- * <p>The earlier number of partitions is not stored. It follows from which records of the request each partition has.
- * The leaders are asked only if the request can be older than the present number. Thread safe.
+ * <p>A split can refuse one part of a request after another one was stored, so each partition is considered alone. What it
+ * has stored of the request shows among how many partitions that part was routed. The leaders are asked only if the
+ * request can be older than the present number. Thread safe.
  */
 final class FirstRouting {
     private static final int MAX_PRODUCERS = 100_000;
@@ -32,6 +36,9 @@ final class FirstRouting {
     /** A request that was first routed to this number of partitions. The producer sent its later ones after that. */
     private record Seen(int sequence, int partitions) {}
 
+    /** The partitions to which a router sends exactly what they have stored of a request. */
+    private record Match(RecordRouter router, Set<Integer> partitions) {}
+
     private final Stored stored;
     private final Cache<Sender, Seen> seen =
             CacheBuilder.newBuilder().maximumSize(MAX_PRODUCERS).build();
@@ -40,12 +47,14 @@ final class FirstRouting {
         this.stored = stored;
     }
 
-    /** Returns the router of a request. Throws the fault of a leader that does not respond. */
-    RecordRouter router(Topic topic, List<Plain> records, NumberedRequest request, long deadlineNanos) {
+    /**
+     * Returns the records, with a partition in those that the present routing must not decide. Throws the fault of a leader
+     * that does not respond.
+     */
+    List<Plain> pinned(Topic topic, List<Plain> records, NumberedRequest request, long deadlineNanos) {
         int count = topic.partitions().size();
-        RecordRouter present = new RecordRouter(topic);
-        if (count == 1 || !present.choosesAny(records)) {
-            return present;
+        if (count == 1 || !RecordRouter.choosesAny(topic, records)) {
+            return records;
         }
         Sender sender = new Sender(topic.id(), request.producerId());
         Seen before = seen.getIfPresent(sender);
@@ -53,26 +62,52 @@ final class FirstRouting {
         Map<Integer, Content> found = isRecent ? Map.of() : stored.records(topic, request, deadlineNanos);
         if (found.isEmpty()) {
             seen.put(sender, new Seen(request.sequence(), count));
-            return present;
+            return records;
         }
-        int likely = before != null && before.sequence() == request.sequence() ? before.partitions() : count;
-        int fewest = Collections.max(found.keySet()) + 1;
-        IntStream others = IntStream.iterate(count, number -> number >= fewest, number -> number - 1);
-        return IntStream.concat(IntStream.of(likely), others)
-                .mapToObj(number -> new RecordRouter(topic, number))
-                .filter(router -> explains(router, records, request, found))
-                .findFirst()
-                .orElseGet(() -> new RecordRouter(topic, likely));
+        RecordRouter present = new RecordRouter(topic);
+        List<Match> matches = matches(topic, records, request.sequence(), found);
+        return records.stream()
+                .map(record -> {
+                    int usual = present.partition(record, request.sequence());
+                    int partition = partition(record, request.sequence(), usual, matches);
+                    return partition == usual ? record : record.in(partition);
+                })
+                .toList();
     }
 
-    /** Returns whether a router sends to each partition exactly what that has stored of the request. */
-    private static boolean explains(
-            RecordRouter router, List<Plain> records, NumberedRequest request, Map<Integer, Content> found) {
-        Map<Integer, List<Plain>> routed =
-                records.stream().collect(Collectors.groupingBy(record -> router.partition(record, request.sequence())));
-        return found.entrySet().stream().allMatch(stored -> {
-            List<Plain> own = routed.getOrDefault(stored.getKey(), List.of());
-            return stored.getValue().matches(new Content(own.size(), RequestHash.of(own)));
-        });
+    /** Returns the matches of the earlier numbers of partitions. Those that explain more partitions come first. */
+    private static List<Match> matches(Topic topic, List<Plain> records, int turn, Map<Integer, Content> found) {
+        List<Match> matches = new ArrayList<>();
+        for (int count = topic.partitions().size(); count > Collections.min(found.keySet()); count--) {
+            RecordRouter router = new RecordRouter(topic, count);
+            Set<Integer> same = new HashSet<>();
+            records.stream()
+                    .collect(Collectors.groupingBy(record -> router.partition(record, turn)))
+                    .forEach((partition, own) -> {
+                        Content content = found.get(partition);
+                        if (content != null && content.matches(new Content(own.size(), RequestHash.of(own)))) {
+                            same.add(partition);
+                        }
+                    });
+            if (same.size() == found.size()) {
+                return List.of(new Match(router, same));
+            }
+            if (!same.isEmpty()) {
+                matches.add(new Match(router, same));
+            }
+        }
+        matches.sort(Comparator.comparingInt(match -> -match.partitions().size()));
+        return matches;
+    }
+
+    private static int partition(Plain record, int turn, int usual, List<Match> matches) {
+        for (Match match : matches) {
+            int first = match.router().partition(record, turn);
+            // A partition takes one batch of a request, so a record cannot join one that is stored.
+            if (match.partitions().contains(first) || match.partitions().contains(usual)) {
+                return first;
+            }
+        }
+        return usual;
     }
 }

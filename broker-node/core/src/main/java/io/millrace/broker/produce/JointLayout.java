@@ -82,7 +82,7 @@ final class JointLayout {
             if (!records.containsKey(partition)) {
                 throw Faults.invalid(
                         Topic.resource(topic.name(), partition),
-                        "The request has an expected end offset for this partition, but no records for it.");
+                        "The request has an expected end offset for this partition, but no records for it. If partitions were added, their key may have another partition now.");
             }
         }
     }

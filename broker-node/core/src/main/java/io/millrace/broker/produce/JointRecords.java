@@ -3,6 +3,7 @@ package io.millrace.broker.produce;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Partitions.Place;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Stores a request with records and positions atomically, as one entry of one shard's log. Every fault is thrown, and
@@ -32,6 +34,7 @@ public record JointRecords(
         Topics topics,
         Groups groups,
         Appends appends,
+        PlainRecords plain,
         BalanceExclusions exclusions,
         InstantSource wallClock,
         LongSupplier nanos) {
@@ -48,15 +51,42 @@ public record JointRecords(
     /**
      * Returns the shard of all partitions in the request. Faults: those of finding partitions, and DIFFERENT_SHARDS.
      */
-    public int shard(Caller caller, JointRequest request) {
-        check(caller, request);
-        return JointLayout.of(request, name -> partitions.topic(caller, name)).shard();
+    public int shard(Caller caller, JointRequest request, long deadlineNanos) {
+        return layout(caller, request, topicOfRecords(caller, request), deadlineNanos)
+                .shard();
     }
 
-    /** Stores the request, and returns where each record is, in the order of the records. */
-    public List<Placed> publish(Caller caller, JointRequest request, long deadlineNanos) {
+    private @Nullable Topic topicOfRecords(Caller caller, JointRequest request) {
         check(caller, request);
-        JointLayout layout = JointLayout.of(request, name -> partitions.topic(caller, name));
+        return request.records().isEmpty() ? null : partitions.topic(caller, request.topic());
+    }
+
+    /** Only a topic that has grown is searched for an earlier attempt, because that needs all its leaders. */
+    private JointLayout layout(Caller caller, JointRequest request, @Nullable Topic topic, long deadlineNanos) {
+        JointRequest pinned = topic == null || topic.splits().isEmpty()
+                ? request
+                : new JointRequest(
+                        request.topic(),
+                        plain.pinned(topic, request.records(), request.numbered(), deadlineNanos),
+                        request.numbered(),
+                        request.expectedEnds(),
+                        request.group(),
+                        request.positions());
+        return JointLayout.of(
+                pinned, name -> topic != null && name.equals(request.topic()) ? topic : partitions.topic(caller, name));
+    }
+
+    /**
+     * Stores the request, and returns where each record is, in the order of the records.
+     *
+     * @param routedByCaller see {@link NewBatch#routedAmong()}
+     */
+    public List<Placed> publish(Caller caller, JointRequest request, int routedByCaller, long deadlineNanos) {
+        Topic topic = topicOfRecords(caller, request);
+        JointLayout layout = layout(caller, request, topic, deadlineNanos);
+        int routedAmong = topic == null || routedByCaller != NewBatch.NOT_ROUTED
+                ? routedByCaller
+                : RecordRouter.routedAmong(topic, request.records());
         layout.togetherByChance().forEach(exclusions::exclude);
         List<PlainBatch> batches = new ArrayList<>();
         List<Appends.Received> received = new ArrayList<>();
@@ -65,7 +95,8 @@ public record JointRecords(
             PlainBatch batch = batch(place, request.records(), indexes);
             long expectedEnd = request.expectedEnds().getOrDefault(partition, NewBatch.ANY_END);
             batches.add(batch);
-            received.add(batch.received(place, request.numbered(), expectedEnd, partitions.image()));
+            received.add(batch.received(place, request.numbered(), expectedEnd, partitions.image())
+                    .routedAmong(routedAmong));
         });
         List<Appended> appended = stored(caller.namespace(), request, received, deadlineNanos);
         Placed[] placed = new Placed[request.records().size()];

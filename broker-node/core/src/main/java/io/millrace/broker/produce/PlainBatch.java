@@ -14,6 +14,7 @@ import io.millrace.record.BatchHeader;
 import io.millrace.record.Compression;
 import io.millrace.record.ReservedHeaders;
 import io.millrace.replication.Appended;
+import io.millrace.replication.state.NewBatch;
 import io.millrace.replication.state.Producer;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -143,7 +144,8 @@ final class PlainBatch {
         int hash = numbered != null && image.has(Formats.Capability.REQUEST_HASHES)
                 ? RequestHash.of(records)
                 : Producer.Content.NO_HASH;
-        return new Appends.Received(place, build(numbered), expectedEnd, false, TimestampLimits.NONE, hash, false);
+        return new Appends.Received(
+                place, build(numbered), expectedEnd, false, TimestampLimits.NONE, hash, false, NewBatch.NOT_ROUTED);
     }
 
     ByteBuffer build(@Nullable NumberedRequest numbered) {

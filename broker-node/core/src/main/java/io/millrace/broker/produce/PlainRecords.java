@@ -69,7 +69,22 @@ public final class PlainRecords {
             byte @Nullable [] value,
             List<RecordHeader> headers,
             @Nullable Long timestampMillis,
-            @Nullable Integer partition) {}
+            @Nullable Integer partition) {
+        Plain in(int number) {
+            return new Plain(key, value, headers, timestampMillis, number);
+        }
+    }
+
+    /**
+     * The partitions of records.
+     *
+     * @param partitions -1: choosing it has a fault
+     * @param among see {@link NewBatch#routedAmong()}
+     */
+    public record Routed(List<Integer> partitions, int among) {}
+
+    /** @param routedAmong see {@link NewBatch#routedAmong()} */
+    public record Encoded(Map<PartitionId, List<ByteBuffer>> batches, int routedAmong) {}
 
     /**
      * Where a record is stored, or why it is not.
@@ -94,6 +109,7 @@ public final class PlainRecords {
      * topic is thrown.
      *
      * @param numbered null: a retry of the request is stored again
+     * @param routedAmong as {@link #route} has returned it, if the records have their partitions from there
      * @param executor completes the future
      */
     public CompletableFuture<List<Placed>> publish(
@@ -101,12 +117,13 @@ public final class PlainRecords {
             String topicName,
             List<Plain> records,
             @Nullable NumberedRequest numbered,
+            int routedAmong,
             long deadlineNanos,
             Executor executor) {
         caller.requireTopic(Operation.WRITE, topicName);
         Call call =
                 new Call(partitions.topic(caller, topicName), records, numbered, /* areCopies= */ false, deadlineNanos);
-        call.sendAll();
+        call.sendAll(routedAmong);
         return CompletableFuture.allOf(call.sent.stream().map(Sent::appended).toArray(CompletableFuture[]::new))
                 .orTimeout(deadlineNanos - nanos.getAsLong(), TimeUnit.NANOSECONDS)
                 .handleAsync((done, failure) -> call.results(), executor);
@@ -116,24 +133,25 @@ public final class PlainRecords {
     public List<Placed> publishCopies(Topic topic, List<Plain> records, long deadlineNanos) {
         Topic current = partitions.topic(Caller.BROKER.in(topic.namespace()), topic.name());
         Call call = new Call(current, records, null, /* areCopies= */ true, deadlineNanos);
-        call.sendAll();
+        call.sendAll(NewBatch.NOT_ROUTED);
         return call.results();
     }
 
     /**
-     * Returns the partition of each record, as {@link #publish} would choose it; -1: choosing it has a fault. A fault
+     * Returns the partition of each record, as {@link #publish} would choose it. A fault
      * of the whole topic is thrown.
      */
-    public List<Integer> route(
+    public Routed route(
             Caller caller,
             String topicName,
             List<Plain> records,
             @Nullable NumberedRequest numbered,
             long deadlineNanos) {
         caller.requireTopic(Operation.WRITE, topicName);
-        RecordRouter router = router(partitions.topic(caller, topicName), records, numbered, deadlineNanos);
+        Topic topic = partitions.topic(caller, topicName);
+        RecordRouter router = new RecordRouter(topic);
         int anyTurn = turn(numbered);
-        return records.stream()
+        List<Integer> found = pinned(topic, records, numbered, deadlineNanos).stream()
                 .map(record -> {
                     try {
                         return router.partition(record, anyTurn);
@@ -142,13 +160,17 @@ public final class PlainRecords {
                     }
                 })
                 .toList();
+        return new Routed(found, RecordRouter.routedAmong(topic, records));
     }
 
-    private RecordRouter router(
-            Topic topic, List<Plain> records, @Nullable NumberedRequest numbered, long deadlineNanos) {
-        return numbered == null
-                ? new RecordRouter(topic)
-                : firstRouting.router(topic, records, numbered, deadlineNanos);
+    /** As {@link FirstRouting#pinned}. */
+    List<Plain> pinned(Topic topic, List<Plain> records, @Nullable NumberedRequest numbered, long deadlineNanos) {
+        return numbered == null ? records : firstRouting.pinned(topic, records, numbered, deadlineNanos);
+    }
+
+    /** Blocks until the records that a split has refused can be routed again. */
+    public void awaitGrowth(Caller caller, String topicName, long deadlineNanos) {
+        topics.awaitGrowth(partitions.topic(caller, topicName), deadlineNanos);
     }
 
     /**
@@ -160,13 +182,15 @@ public final class PlainRecords {
     }
 
     /**
-     * Builds the batches of records for any leader, and throws the first fault.
+     * Builds the batches of records for any leader, and throws the first fault. It blocks while the topic is being split.
      *
      * @param anyTurn selects the partition of records without a key
      */
-    public Map<PartitionId, List<ByteBuffer>> encode(
-            Caller caller, String topicName, List<Plain> records, int anyTurn) {
+    public Encoded encode(Caller caller, String topicName, List<Plain> records, int anyTurn, long deadlineNanos) {
         caller.requireTopic(Operation.WRITE, topicName);
+        if (partitions.topic(caller, topicName).isSplitting()) {
+            awaitGrowth(caller, topicName, deadlineNanos);
+        }
         Topic topic = partitions.topic(caller, topicName);
         RecordRouter router = new RecordRouter(topic);
         TopicConfig config = topics.effectiveConfig(topic);
@@ -187,7 +211,7 @@ public final class PlainRecords {
         Map<PartitionId, List<ByteBuffer>> built = new HashMap<>();
         batches.forEach((id, own) ->
                 built.put(id, own.stream().map(batch -> batch.build(null)).toList()));
-        return built;
+        return new Encoded(built, RecordRouter.routedAmong(topic, records));
     }
 
     /** The records of one call. Used by one thread at a time. */
@@ -200,6 +224,7 @@ public final class PlainRecords {
         private final Placed[] placed;
         private final List<Sent> sent = new ArrayList<>();
         private final AppendOrder order = new AppendOrder();
+        private int routedAmong;
 
         private Call(
                 Topic topic,
@@ -215,13 +240,16 @@ public final class PlainRecords {
             this.placed = new Placed[records.size()];
         }
 
-        private void sendAll() {
+        private void sendAll(int routedByCaller) {
+            routedAmong =
+                    routedByCaller == NewBatch.NOT_ROUTED ? RecordRouter.routedAmong(topic, records) : routedByCaller;
             Map<Integer, List<Integer>> byPartition = new TreeMap<>();
-            RecordRouter router = router(topic, records, numbered, deadlineNanos);
+            RecordRouter router = new RecordRouter(topic);
+            List<Plain> pinned = pinned(topic, records, numbered, deadlineNanos);
             int anyTurn = turn(numbered);
             for (int i = 0; i < records.size(); i++) {
                 try {
-                    Place place = partitions.placeToWrite(topic, router.partition(records.get(i), anyTurn));
+                    Place place = partitions.placeToWrite(topic, router.partition(pinned.get(i), anyTurn));
                     byPartition
                             .computeIfAbsent(place.id().number(), number -> new ArrayList<>())
                             .add(i);
@@ -279,7 +307,8 @@ public final class PlainRecords {
         }
 
         private Sent flush(Place place, PlainBatch batch) {
-            Appends.Received received = batch.received(place, numbered, NewBatch.ANY_END, partitions.image());
+            Appends.Received received = batch.received(place, numbered, NewBatch.ANY_END, partitions.image())
+                    .routedAmong(routedAmong);
             return new Sent(batch, appends.append(order, areCopies ? received.asCopy() : received, deadlineNanos));
         }
 

@@ -7,6 +7,7 @@ import io.millrace.protocol.Faults;
 import io.millrace.record.KeyHash;
 import io.millrace.record.KeyRanges;
 import io.millrace.record.ReservedHeaders;
+import io.millrace.replication.state.NewBatch;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -33,8 +34,13 @@ public final class RecordRouter {
     }
 
     /** Returns whether the number of partitions can decide the partition of one of these records. */
-    boolean choosesAny(List<Plain> records) {
+    static boolean choosesAny(Topic topic, List<Plain> records) {
         return topic.placement() != Placement.CLIENT && records.stream().anyMatch(record -> record.partition() == null);
+    }
+
+    /** Returns the {@link NewBatch#routedAmong()} of the batches of these records. */
+    static int routedAmong(Topic topic, List<Plain> records) {
+        return choosesAny(topic, records) ? topic.partitions().size() : NewBatch.NOT_ROUTED;
     }
 
     /** Returns the partition that the record names, or that of its key; null: any partition. */

@@ -10,6 +10,7 @@ package io.millrace.broker.queue;
  * DISPATCHING --purge-----------------------> PURGING ------committed-----------> DISPATCHING
  * DISPATCHING --requeue, new time to live---> REORDERING ---committed, or read--> DISPATCHING
  * DISPATCHING --pause-----------------------> PAUSED -------resume--------------> DISPATCHING
+ * DISPATCHING --start, rewind---------------> AWAITS_PARENT --split is passed---> DISPATCHING
  * DISPATCHING --too many leases-------------> LEASE_LIMIT --a lease ends--------> DISPATCHING
  * DISPATCHING --other partitions wait-------> YIELDING -----a lease duration----> DISPATCHING
  * DISPATCHING --records are assigned--------> LEASING ------read and committed--> DISPATCHING
@@ -27,6 +28,8 @@ enum FeedState {
     /** The head of the queue is about to change. */
     REORDERING,
     PAUSED,
+    /** The partition was added, and a keyed queue has not finished its parent up to the split. */
+    AWAITS_PARENT,
     /** The shard's leadership is being transferred. */
     SUSPENDED,
     /** A transfer waits for records that were leased with their append, so dispatch continues for a moment. */

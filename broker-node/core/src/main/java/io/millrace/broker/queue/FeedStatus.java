@@ -46,6 +46,9 @@ record FeedStatus(
         if (reason == QueueReason.STORE_UNREADABLE) {
             return "Cause: " + outage + (outage.endsWith(".") ? "" : ".");
         }
+        if (reason == QueueReason.PARENT_UNFINISHED) {
+            return feed.parents().explain();
+        }
         Leases leases = known.leases();
         if (reason == QueueReason.WORKERS_BUSY && queue.isStrict() && leases.hasUnclaimed()) {
             return "To keep the order, a lone consumer also waits for the messages of disconnected workers. "
@@ -76,6 +79,9 @@ record FeedStatus(
         }
         if (!feed.isLoaded()) {
             return QueueReason.BEGINNING;
+        }
+        if (feed.parents().isOn() && (backlog.size() > 0 || hasUnread())) {
+            return QueueReason.PARENT_UNFINISHED;
         }
         if (feed.state() == FeedState.LEASE_LIMIT) {
             return QueueReason.ALL_LEASED;

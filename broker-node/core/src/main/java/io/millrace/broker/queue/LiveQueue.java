@@ -82,6 +82,7 @@ final class LiveQueue {
             Partitions partitions,
             CoordinatorThread thread,
             RecordLoader loader,
+            ParentProgress parents,
             CacheMemory cacheMemory,
             FeedMemory feedMemory,
             IntPredicate isSuspended,

@@ -21,6 +21,7 @@ import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.Worker;
 import io.millrace.replication.PartitionWatch;
+import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueChange.Range;
 import io.millrace.replication.state.queue.QueueMark;
@@ -77,6 +78,7 @@ public final class PartitionFeed {
     private final RewindReader rewinding;
     private final LookAhead ahead;
     private final ExpiryUpdate expiries;
+    private final ParentWait parents;
     private final CoordinatorThread.Timer nextTurn;
 
     private final Watchdog watchdog = new Watchdog();
@@ -93,7 +95,13 @@ public final class PartitionFeed {
 
     private long wakeNanos = Leases.NEVER;
 
-    PartitionFeed(LiveQueue queue, Place place, Tenure tenure, CoordinatorThread thread, RecordLoader loader) {
+    PartitionFeed(
+            LiveQueue queue,
+            Place place,
+            Tenure tenure,
+            CoordinatorThread thread,
+            RecordLoader loader,
+            ParentProgress progress) {
         this.queue = queue;
         this.place = place;
         this.tenure = tenure;
@@ -125,6 +133,16 @@ public final class PartitionFeed {
                 queue, place, rows, known, scan, new UnreadHoles(place, log, this::turn), writes::retire);
         this.rewinding = new RewindReader(queue, log, source, thread, this::waitAgain);
         this.expiries = new ExpiryUpdate(queue, log, source, known, this::turn);
+        this.parents = new ParentWait(
+                queue.settings().keyed()
+                        ? place.topic().splits().before(place.id().number())
+                        : List.of(),
+                parent -> progress.read(
+                        new PartitionId(place.id().topic(), parent),
+                        queue.id(),
+                        place.id().number()),
+                thread,
+                this::turn);
         this.nextTurn = thread.timer(() -> {
             wakeNanos = Leases.NEVER;
             turn();
@@ -187,6 +205,8 @@ public final class PartitionFeed {
         writes.raiseHorizon(mark.horizon());
         rewinding.ordered(mark.orders().again());
         backlog.park(now.parked());
+        parents.parked(now.parked());
+        parents.begin();
         backlog.withhold(rows.unreadFrom());
         now.returned().forEach(known::add);
         if (isStrict) {
@@ -233,6 +253,10 @@ public final class PartitionFeed {
         purge(now.returned());
         rewinding.ordered(rows.orders().again());
         backlog.park(now.parked());
+        parents.parked(now.parked());
+        if (rewinding.isOn()) {
+            parents.begin();
+        }
         later.forget();
         waitAgain(now.returned());
     }
@@ -380,6 +404,9 @@ public final class PartitionFeed {
         if (queue.settings().paused()) {
             return FeedState.PAUSED;
         }
+        if (parents.isOn()) {
+            return FeedState.AWAITS_PARENT;
+        }
         if (queue.isSuspended(place.shard().id())) {
             return suspensions.isEmpty() || awaitsLeases() ? FeedState.SUSPENDED : FeedState.HANDING_OVER;
         }
@@ -457,6 +484,10 @@ public final class PartitionFeed {
             deliveriesAtRelease = outbox.count();
             queue.releaseUnused();
         }
+    }
+
+    ParentWait parents() {
+        return parents;
     }
 
     /** Whether the leases of earlier leaders are known. */
@@ -546,6 +577,7 @@ public final class PartitionFeed {
                 && !queue.settings().paused()
                 && ahead.leaseRoom() > 0
                 && state() != FeedState.YIELDING
+                && !parents.isOn()
                 && queue.workers().wanted(place.id().number()) > 0
                 && queue.deliverable() == queue.wanted() // waiting for memory is no fault of the queue
                 && backlog.isHeadKnown()
@@ -608,6 +640,7 @@ public final class PartitionFeed {
     void close() {
         log.close();
         nextTurn.cancel();
+        parents.close();
         ahead.close();
         appendLease.withdraw();
         endSuspensions();

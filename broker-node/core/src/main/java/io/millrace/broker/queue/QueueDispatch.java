@@ -88,7 +88,11 @@ public final class QueueDispatch {
     private List<Leader> leaders = List.of();
 
     private QueueDispatch(
-            Partitions partitions, CoordinatorThread thread, RecordLoader loader, FeedMemory.Limits memory) {
+            Partitions partitions,
+            CoordinatorThread thread,
+            RecordLoader loader,
+            ParentProgress parents,
+            FeedMemory.Limits memory) {
         this.partitions = partitions;
         this.thread = thread;
         this.loader = loader;
@@ -96,6 +100,7 @@ public final class QueueDispatch {
                 partitions,
                 thread,
                 loader,
+                parents,
                 new CacheMemory(loader.admission()),
                 new FeedMemory(memory, loader.admission().pressure()),
                 suspended::contains,
@@ -114,8 +119,9 @@ public final class QueueDispatch {
             CoordinatorThread thread,
             LocalShards shards,
             RecordLoader loader,
+            ParentProgress parents,
             FeedMemory.Limits memory) {
-        QueueDispatch dispatch = new QueueDispatch(partitions, thread, loader, memory);
+        QueueDispatch dispatch = new QueueDispatch(partitions, thread, loader, parents, memory);
         Coordinator callbacks = new Coordinator() {
             @Override
             public void refresh() {

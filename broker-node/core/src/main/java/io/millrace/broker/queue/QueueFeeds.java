@@ -227,7 +227,8 @@ final class QueueFeeds {
         Place place = place(partition);
         LeaderTerm term = termOf(place);
         if (place != null && term != null) {
-            PartitionFeed fresh = new PartitionFeed(queue, place, Tenure.of(term, place.id()), thread, shared.loader());
+            PartitionFeed fresh = new PartitionFeed(
+                    queue, place, Tenure.of(term, place.id()), thread, shared.loader(), shared.parents());
             feeds.put(partition, fresh);
             fresh.begin();
         }

@@ -116,8 +116,12 @@ public record NativeTransactions(
         String message = "Nothing was committed: "
                 + (cause.effect() == Effect.UNKNOWN && cause.code() != ErrorCode.INTERNAL
                         ? "a write did not complete (" + cause.code() + "). Run the transaction again."
-                        : cause.message());
-        if (cause.effect() == Effect.NOT_WRITTEN && !cause.code().isRetryable()) {
+                        : cause.code() == ErrorCode.PARTITION_SPLIT
+                                ? "partitions were added to a topic meanwhile. Run the transaction again."
+                                : cause.message());
+        if (cause.effect() == Effect.NOT_WRITTEN
+                && !cause.code().isRetryable()
+                && cause.code() != ErrorCode.PARTITION_SPLIT) {
             return new Fault(cause.code(), message, cause.resource(), Effect.NOT_WRITTEN, cause.detail());
         }
         return isAborted

@@ -82,7 +82,7 @@ public final class ParticipantWrites {
                 .setProducer(NativeCommits.wire(producer));
         Map<PartitionId, Deque<ByteBuffer>> unsent = new LinkedHashMap<>();
         write.batches().forEach((id, batches) -> unsent.put(id, new ArrayDeque<>(batches)));
-        parts.add(append(scope, header.build(), unsent));
+        parts.add(append(scope, header.build(), unsent, write.routedAmong()));
         return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new));
     }
 
@@ -101,7 +101,10 @@ public final class ParticipantWrites {
 
     /** Appends batches and removes them from {@code unsent}. Fails with a repeatable fault only if all faults are. */
     private CompletableFuture<Void> append(
-            CallScope scope, AppendInTransactionRequest header, Map<PartitionId, Deque<ByteBuffer>> unsent) {
+            CallScope scope,
+            AppendInTransactionRequest header,
+            Map<PartitionId, Deque<ByteBuffer>> unsent,
+            Map<PartitionId, Integer> routedAmong) {
         CallPolicy policy = CallPolicy.retrying(ParticipantWrites::isRepeated).withShortAttempts();
         return calls.router()
                 .byLeader(
@@ -110,7 +113,10 @@ public final class ParticipantWrites {
                         ParticipantWrites::target,
                         policy,
                         (leader, ids) -> appendAll(
-                                leader, header, Maps.toMap(ids, id -> Objects.requireNonNull(unsent.get(id)))))
+                                leader,
+                                header,
+                                Maps.toMap(ids, id -> Objects.requireNonNull(unsent.get(id))),
+                                routedAmong))
                 .thenAccept(results -> {
                     List<Fault> faults = results.values().stream()
                             .map(ItemResult::fault)
@@ -131,12 +137,16 @@ public final class ParticipantWrites {
      * partitions fail, so that a retry continues with each of them.
      */
     private static CompletableFuture<Map<PartitionId, ItemResult<Boolean>>> appendAll(
-            Destination leader, AppendInTransactionRequest header, Map<PartitionId, Deque<ByteBuffer>> unsent) {
+            Destination leader,
+            AppendInTransactionRequest header,
+            Map<PartitionId, Deque<ByteBuffer>> unsent,
+            Map<PartitionId, Integer> routedAmong) {
         AppendInTransactionRequest.Builder request = header.toBuilder();
         unsent.forEach((id, batches) -> batches.stream()
                 .limit(BATCHES_AT_ONCE)
                 .forEach(batch -> request.addBatchesBuilder()
                         .setBatch(UnsafeByteOperations.unsafeWrap(batch))
+                        .setPartitionCount(routedAmong.getOrDefault(id, NewBatch.NOT_ROUTED))
                         .getPartitionBuilder()
                         .setTopicId(IdBytes.of(id.topic()))
                         .setNumber(id.number())));
@@ -149,7 +159,7 @@ public final class ParticipantWrites {
                     if (!faults.isEmpty()) {
                         throw worst(faults).asException();
                     }
-                    return appendAll(leader, header, unsent);
+                    return appendAll(leader, header, unsent, routedAmong);
                 });
     }
 
@@ -197,7 +207,8 @@ public final class ParticipantWrites {
         PartitionId id = new PartitionId(
                 IdBytes.requested(one.getPartition().getTopicId()),
                 one.getPartition().getNumber());
-        return new Appends.Received(partitions.place(id), one.getBatch().asReadOnlyByteBuffer(), NewBatch.ANY_END);
+        return new Appends.Received(partitions.place(id), one.getBatch().asReadOnlyByteBuffer(), NewBatch.ANY_END)
+                .routedAmong(one.getPartitionCount());
     }
 
     private static CallTarget target(PartitionId id) {

@@ -13,6 +13,7 @@ import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.error.ErrorCode;
 import io.millrace.protocol.Faults;
 import io.millrace.replication.state.CommandResult;
+import io.millrace.replication.state.NewBatch;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.PositionMove;
 import io.millrace.replication.state.command.PositionCommands;
@@ -31,9 +32,14 @@ import java.util.random.RandomGenerator;
 public record WriteResolver(Partitions partitions, PlainRecords records, Groups groups, RandomGenerator random) {
     record QueuePartition(PartitionId partition, UUID queue) {}
 
-    /** The content of a write, by partition. */
+    /**
+     * The content of a write, by partition.
+     *
+     * @param routedAmong see {@link NewBatch#routedAmong()}
+     */
     record Resolved(
             Map<PartitionId, List<ByteBuffer>> batches,
+            Map<PartitionId, Integer> routedAmong,
             List<PositionMove> moves,
             Map<QueuePartition, List<PendingAcks.Ack>> acks) {
         List<PartitionId> participants() {
@@ -46,7 +52,12 @@ public record WriteResolver(Partitions partitions, PlainRecords records, Groups 
 
     Resolved resolve(Caller caller, TransactionWrite write, long deadlineNanos) {
         Map<PartitionId, List<ByteBuffer>> batches = new HashMap<>();
-        write.records().forEach((topic, own) -> batches.putAll(records.encode(caller, topic, own, random.nextInt())));
+        Map<PartitionId, Integer> routedAmong = new HashMap<>();
+        write.records().forEach((topic, own) -> {
+            PlainRecords.Encoded encoded = records.encode(caller, topic, own, random.nextInt(), deadlineNanos);
+            batches.putAll(encoded.batches());
+            encoded.batches().keySet().forEach(id -> routedAmong.put(id, encoded.routedAmong()));
+        });
         Map<PartitionId, PositionMove> moves = new HashMap<>();
         for (JointRequest.Commit commit : write.positions()) {
             PositionMove move = move(caller, write.group(), commit, deadlineNanos);
@@ -61,7 +72,7 @@ public record WriteResolver(Partitions partitions, PlainRecords records, Groups 
             acks.computeIfAbsent(find(caller, ack), any -> new ArrayList<>())
                     .add(new PendingAcks.Ack(ack.offset(), ack.attempt()));
         }
-        return new Resolved(batches, List.copyOf(moves.values()), acks);
+        return new Resolved(batches, routedAmong, List.copyOf(moves.values()), acks);
     }
 
     private PositionMove move(Caller caller, String group, JointRequest.Commit commit, long deadlineNanos) {

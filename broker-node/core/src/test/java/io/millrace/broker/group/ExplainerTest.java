@@ -60,7 +60,8 @@ class ExplainerTest {
 
     private static Explanation why(
             PositionStanding standing, @Nullable SeatView seat, boolean paused, @Nullable GroupView group) {
-        return new Explainer(group, false, NOW_MILLIS).why(new GroupPartition("t", standing, seat, paused));
+        return new Explainer(group, false, NOW_MILLIS, any -> null)
+                .why(new GroupPartition("t", standing, seat, paused));
     }
 
     private static Reason reason(PositionStanding standing, SeatView seat, boolean connected, long inHand) {

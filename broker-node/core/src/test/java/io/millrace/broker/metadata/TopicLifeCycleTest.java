@@ -29,6 +29,7 @@ import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metadata.routing.ShardCommands;
+import io.millrace.broker.metadata.topic.GrowthRules;
 import io.millrace.broker.metadata.topic.PartitionReconciler;
 import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.broker.metadata.topic.Topics;
@@ -434,7 +435,7 @@ final class TopicLifeCycleTest {
             TopicEntries entries = life.metadata.topics();
             life.setLeaderReconciles(false);
             // A request for more partitions fails after its first step, while the creation is confirmed again.
-            entries.addPartitions(List.of(new TopicEntries.Growth(created, 7, Map.of())))
+            entries.addPartitions(List.of(new TopicEntries.Growth(created, 7, Map.of(), false, false)))
                     .forEach(ItemResult::get);
             entries.ready(List.of(created)).forEach(ItemResult::get);
             life.setLeaderReconciles(true);
@@ -462,10 +463,13 @@ final class TopicLifeCycleTest {
         try (Life life = new Life(Hook.NONE, Hook.NONE)) {
             long deadline = System.nanoTime() + LONG_NANOS;
             life.losingAResponse().create(Caller.BROKER, requests(1, 2).get(0), false, deadline);
-            life.losingAResponse().addPartitions(Caller.BROKER, "t0", 7, false, deadline);
+            life.losingAResponse()
+                    .addPartitions(
+                            Caller.BROKER, new Topics.Increase("t0", 7, GrowthRules.Consent.NONE), false, deadline);
             assertThat(life.shard.partitions()).hasSize(7);
             assertThatExceptionOfType(FaultException.class)
-                    .isThrownBy(() -> life.topics.addPartitions(Caller.BROKER, "t0", 7, false, deadline))
+                    .isThrownBy(() -> life.topics.addPartitions(
+                            Caller.BROKER, new Topics.Increase("t0", 7, GrowthRules.Consent.NONE), false, deadline))
                     .withMessageContaining("partitions can only be added");
 
             life.losingAResponse().delete(Caller.BROKER, "t0", deadline);
@@ -572,12 +576,16 @@ final class TopicLifeCycleTest {
         }
         try (Life cut = new Life(crash(where.equals("metadata"), step, n), crash(where.equals("data"), step, n))) {
             assertThatExceptionOfType(FaultException.class)
-                    .isThrownBy(() -> cut.topics.addPartitions(Caller.BROKER, "flights", 5, false, cut.deadline()));
+                    .isThrownBy(() -> cut.topics.addPartitions(
+                            Caller.BROKER,
+                            new Topics.Increase("flights", 5, GrowthRules.Consent.NONE),
+                            false,
+                            cut.deadline()));
         }
         try (Life next = new Life(Hook.NONE, Hook.NONE)) {
             next.complete();
             Topic topic = Objects.requireNonNull(next.metadata.image().topic(Namespace.DEFAULT.qualify("flights")));
-            assertThat(topic.isGrowing()).isFalse();
+            assertThat(topic.isPending()).isFalse();
             assertThat(topic.partitions()).hasSizeBetween(2, 5);
             assertThat(next.shard.partitions()).hasSameSizeAs(topic.partitions());
         }

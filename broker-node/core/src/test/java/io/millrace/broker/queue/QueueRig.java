@@ -172,7 +172,8 @@ final class QueueRig implements AutoCloseable {
         shards = new LocalShards(() -> List.of(shard));
         CoordinatorThread coordinator = new CoordinatorThread(thread, Time.system(), this::nanos);
         RecordLoader loader = new RecordLoader(admission, this::read, Runnable::run);
-        dispatch = QueueDispatch.start(known, coordinator, shards, loader, memory);
+        dispatch = QueueDispatch.start(
+                known, coordinator, shards, loader, (parent, id, child) -> new CompletableFuture<>(), memory);
         Place first = known.place(new PartitionId(TOPIC, 0));
         rows = new RowWatch(
                 first, queue, new FeedLog(first, queue, coordinator, loader, why -> {}), () -> RowWatch.ALL, Set::of);

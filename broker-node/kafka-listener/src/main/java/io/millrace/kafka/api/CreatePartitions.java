@@ -2,6 +2,7 @@ package io.millrace.kafka.api;
 
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.ItemResult;
+import io.millrace.broker.metadata.topic.GrowthRules;
 import io.millrace.broker.metadata.topic.Topics;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -59,7 +60,7 @@ record CreatePartitions(KafkaCore core) implements Api.Handler<CreatePartitionsR
                         : core.image().replication();
                 Assignments.check(brokers, replication, core.image());
             }
-            return new Topics.Increase(wanted.name(), wanted.count());
+            return new Topics.Increase(wanted.name(), wanted.count(), GrowthRules.Consent.KAFKA);
         }
 
         @Override

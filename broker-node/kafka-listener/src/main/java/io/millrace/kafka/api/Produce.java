@@ -175,7 +175,8 @@ record Produce(KafkaCore core) implements Api.Handler<ProduceRequestData> {
                                     anyFirstSequence,
                                     timestamps(place.topic()),
                                     Producer.Content.NO_HASH,
-                                    /* isCopy= */ false),
+                                    /* isCopy= */ false,
+                                    NewBatch.NOT_ROUTED),
                             transaction == null ? null : transaction.add(place, header),
                             deadline)
                     .handle((appended, failure) -> {

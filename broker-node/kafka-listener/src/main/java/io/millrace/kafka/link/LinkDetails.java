@@ -53,6 +53,9 @@ public final class LinkDetails {
         if (topic.placement() == Placement.RANGES) {
             topic.ranges().forEach(range -> details.addRangeStarts(range.low()));
         }
+        if (!topic.splits().isEmpty()) {
+            details.setSplits(topic.splits().message());
+        }
         Mirror mirror = topic.mirror();
         UUID origin = mirror == null ? null : mirror.origin().topicId();
         if (mirror != null && origin != null) {

@@ -3,6 +3,7 @@ package io.millrace.mirror.control;
 import com.google.common.base.Ascii;
 import com.google.common.collect.Maps;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats.Capability;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.KeyRange;
 import io.millrace.broker.metadata.image.Placement;
@@ -23,6 +24,7 @@ import io.millrace.mirror.source.SourceCluster;
 import io.millrace.mirror.source.SourcePartition;
 import io.millrace.mirror.source.SourceSettings;
 import io.millrace.mirror.source.SourceTopic;
+import io.millrace.replay.Splits;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -269,7 +271,8 @@ public record LinkPlan(LinkEntry link, ClusterImage image, SourceCluster source)
     }
 
     Shape initialShape(SourceTopic topic, SourceSettings settings) {
-        return new Shape(ranges(topic), copied(link.target(topic.name()).name(), settings), epochBase(topic));
+        return new Shape(
+                ranges(topic), copied(link.target(topic.name()).name(), settings), epochBase(topic), splits(topic));
     }
 
     /**
@@ -287,8 +290,16 @@ public record LinkPlan(LinkEntry link, ClusterImage image, SourceCluster source)
         Map<String, String> config = settings == null ? Map.of() : copied(topic.name(), settings);
         boolean isEqual = nextBase == base
                 && source.partitions() <= topic.partitions().size()
+                && (source.partitions() < topic.partitions().size()
+                        || splits(source).isEmpty()
+                        || splits(source).equals(topic.splits()))
                 && topic.config().entrySet().containsAll(config.entrySet());
-        return isEqual ? null : new Shape(ranges(source), config, nextBase);
+        return isEqual ? null : new Shape(ranges(source), config, nextBase, splits(source));
+    }
+
+    /** A cluster whose upgrade is not finalized cannot store the splits, and copies them afterwards. */
+    private Splits splits(SourceTopic topic) {
+        return image.has(Capability.SPLITS) ? Splits.of(details(topic).getSplits()) : Splits.NONE;
     }
 
     /**

@@ -24,6 +24,7 @@ import io.millrace.mirror.source.SourceCluster;
 import io.millrace.mirror.source.SourcePartition;
 import io.millrace.mirror.source.SourceSettings;
 import io.millrace.mirror.source.SourceTopic;
+import io.millrace.replay.Splits;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -115,7 +116,7 @@ final class LinkPlanTest {
                 .isNull();
         assertThat(new LinkPlan(LINK, image, cluster())
                         .nextShape(topic, source("orders", SOURCE_ID, 1, 500_004, null), null))
-                .isEqualTo(new Shape(KeyRange.divide(1), Map.of(), 1_500_004));
+                .isEqualTo(new Shape(KeyRange.divide(1), Map.of(), 1_500_004, Splits.NONE));
     }
 
     @Test
@@ -125,7 +126,7 @@ final class LinkPlanTest {
 
         assertThat(new LinkPlan(LINK, image, cluster())
                         .nextShape(topic, source("orders", SOURCE_ID, 2, 3, null), changed))
-                .isEqualTo(new Shape(KeyRange.divide(2), Map.of("retention.millis", "1000"), 1_000_003));
+                .isEqualTo(new Shape(KeyRange.divide(2), Map.of("retention.millis", "1000"), 1_000_003, Splits.NONE));
     }
 
     @Test

@@ -47,6 +47,7 @@ import io.millrace.broker.produce.JointRecords;
 import io.millrace.broker.produce.PlainRecords;
 import io.millrace.broker.produce.SchemaValidation;
 import io.millrace.broker.produce.ValidationThreads;
+import io.millrace.broker.queue.ParentProgressCalls;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.admin.DeadLetters;
 import io.millrace.broker.queue.admin.QueueAdmin;
@@ -144,6 +145,7 @@ public record CoreParts(
                 new CoordinatorThread(queueThread, environment.time(), nanos),
                 localShards,
                 loader,
+                new ParentProgressCalls(partitions, role.router(), storage),
                 FeedMemory.Limits.ofHeap(host.config().machine().heapBytes()));
         PartitionReconciler reconciler = new PartitionReconciler(
                 shared,
@@ -230,6 +232,7 @@ public record CoreParts(
                         topics,
                         groups,
                         appends,
+                        plain,
                         new BalanceExclusions(shared, parts.pool("balance-exclusions", 1)),
                         environment.time(),
                         nanos),

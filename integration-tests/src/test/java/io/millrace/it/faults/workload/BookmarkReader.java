@@ -45,7 +45,7 @@ final class BookmarkReader {
         }
     }
 
-    private void replay(BooleanSupplier running) {
+    void replay(BooleanSupplier running) {
         try (Consumer consumer = client.newConsumer()) {
             consumer.replay(Replay.of(topic).from(Bookmark.parse(saved)));
             while (running.getAsBoolean() && !consumer.progress().isCaughtUp()) {
@@ -57,7 +57,7 @@ final class BookmarkReader {
         }
     }
 
-    private void read() {
+    void read() {
         var bookmark = Bookmarks.parse(saved).toBuilder();
         ReadRequest.Builder request = ReadRequest.newBuilder().setResume(bookmark);
         request.getBaseBuilder().setTopic(topic).setStopAtEnd(true);

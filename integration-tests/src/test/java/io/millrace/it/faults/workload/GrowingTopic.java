@@ -115,12 +115,12 @@ public final class GrowingTopic extends Activity {
     private int grow() {
         Admin admin = writer.admin();
         int count = admin.describeTopic(topic.name()).partitions().size() + 1;
-        admin.addPartitions(topic.name(), count);
+        admin.addPartitionsAllowingReordering(topic.name(), count);
         return count;
     }
 
     /** An earlier attempt may have taken effect, or a partition may be moving. */
-    private static boolean isTemporary(Throwable failure) {
+    static boolean isTemporary(Throwable failure) {
         return failure instanceof MillraceException e
                 && (e.code().isRetryable() || e.code() == ErrorCode.INVALID_REQUEST);
     }

@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  *     and leader epoch; {@link WriteState#LOCAL}: a client of this cluster wrote it
  * @param timestamps of the records, for the partition's {@link TimeOrder}; null if the cluster's formats have none
  * @param requestHash see {@link Producer.Content#hash}
+ * @param routedAmong the number of partitions among which this one was chosen for the records; {@link #NOT_ROUTED}: the
+ *     batch is accepted after any split
  */
 public record NewBatch(
         PartitionId partition,
@@ -29,8 +31,10 @@ public record NewBatch(
         @Nullable TransactionTag transaction,
         long mirrorVersion,
         @Nullable Timestamps timestamps,
-        int requestHash) {
+        int requestHash,
+        int routedAmong) {
     public static final long ANY_END = -1;
+    public static final int NOT_ROUTED = 0;
 
     /** @throws IllegalArgumentException if the buffer contains anything but one batch */
     public NewBatch(
@@ -49,7 +53,8 @@ public record NewBatch(
                 null,
                 WriteState.LOCAL,
                 null,
-                Producer.Content.NO_HASH);
+                Producer.Content.NO_HASH,
+                NOT_ROUTED);
         if (header.sizeInBytes() != bytes.remaining()) {
             throw new IllegalArgumentException("the batch has " + header.sizeInBytes()
                     + " bytes according to its header, but its buffer has " + bytes.remaining());
@@ -72,7 +77,8 @@ public record NewBatch(
                 transaction,
                 mirrorVersion,
                 timestamps,
-                requestHash);
+                requestHash,
+                routedAmong);
     }
 
     public NewBatch in(TransactionTag owner) {
@@ -86,7 +92,8 @@ public record NewBatch(
                 owner,
                 mirrorVersion,
                 timestamps,
-                requestHash);
+                requestHash,
+                routedAmong);
     }
 
     public NewBatch measured(@Nullable Timestamps times) {
@@ -100,7 +107,8 @@ public record NewBatch(
                 transaction,
                 mirrorVersion,
                 times,
-                requestHash);
+                requestHash,
+                routedAmong);
     }
 
     public NewBatch withRequestHash(int hash) {
@@ -116,7 +124,25 @@ public record NewBatch(
                         transaction,
                         mirrorVersion,
                         timestamps,
-                        hash);
+                        hash,
+                        routedAmong);
+    }
+
+    public NewBatch routedAmong(int count) {
+        return count == routedAmong
+                ? this
+                : new NewBatch(
+                        partition,
+                        header,
+                        bytes,
+                        expectedEnd,
+                        ids,
+                        anyFirstSequence,
+                        transaction,
+                        mirrorVersion,
+                        timestamps,
+                        requestHash,
+                        count);
     }
 
     /** Returns the batch as a link's copy, under a version of the partition's write mode. */
@@ -134,7 +160,8 @@ public record NewBatch(
                 null,
                 version,
                 timestamps,
-                Producer.Content.NO_HASH);
+                Producer.Content.NO_HASH,
+                NOT_ROUTED);
     }
 
     public boolean isMirrored() {

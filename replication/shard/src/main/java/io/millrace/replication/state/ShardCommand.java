@@ -549,4 +549,35 @@ public sealed interface ShardCommand<R extends CommandResult> {
     }
 
     record RowsRestored() implements CommandResult {}
+
+    /**
+     * Makes partitions refuse the batches that were routed among fewer partitions. A repetition returns later log ends,
+     * which are as valid, because the added partitions do not exist yet.
+     *
+     * @param partitionCount of the topic after the split
+     */
+    record SplitPartitions(UUID topic, List<Integer> numbers, int partitionCount)
+            implements ShardCommand<PartitionsSplit> {
+        public SplitPartitions {
+            numbers = List.copyOf(numbers);
+        }
+
+        public List<PartitionId> partitions() {
+            return numbers.stream()
+                    .map(number -> new PartitionId(topic, number))
+                    .toList();
+        }
+
+        @Override
+        public int extraHeaderBytes() {
+            return numbers.size() * 4;
+        }
+    }
+
+    /** @param ends the log ends, in the order of the command's partitions */
+    record PartitionsSplit(List<Long> ends) implements CommandResult {
+        public PartitionsSplit {
+            ends = List.copyOf(ends);
+        }
+    }
 }

@@ -7,6 +7,7 @@ import io.millrace.replication.ShardConfig;
 import io.millrace.replication.state.AppendPart;
 import io.millrace.replication.state.MessageIds;
 import io.millrace.replication.state.Partition;
+import io.millrace.replication.state.ShardCommand.SplitPartitions;
 import io.millrace.replication.state.mirror.MirrorCommand.SetWriteMode;
 import io.millrace.replication.state.reassignment.ReassignmentCommand.EndReassignment;
 import io.millrace.replication.state.reassignment.ReassignmentCommand.SetFence;
@@ -61,7 +62,7 @@ final class EntryAssembler {
     private long fencingEntry = -1;
 
     /**
-     * The newest entry in flight that changes write modes or epoch bases; -1: none. No batch follows it until it is
+     * The newest entry in flight that changes write modes or epoch bases, or splits partitions; -1: none. No batch follows it until it is
      * applied. Other commands may, because they are checked when they are applied.
      */
     private long modeEntry = -1;
@@ -117,7 +118,7 @@ final class EntryAssembler {
                 if (command.command() instanceof SetFence || command.command() instanceof EndReassignment) {
                     fencingEntry = sequencer.entry();
                 }
-                if (command.command() instanceof SetWriteMode) {
+                if (command.command() instanceof SetWriteMode || command.command() instanceof SplitPartitions) {
                     modeEntry = sequencer.entry();
                 }
                 entry.add(command);

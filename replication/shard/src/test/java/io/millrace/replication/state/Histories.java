@@ -67,7 +67,8 @@ public final class Histories {
                 null,
                 WriteState.LOCAL,
                 null,
-                Producer.Content.NO_HASH);
+                Producer.Content.NO_HASH,
+                NewBatch.NOT_ROUTED);
     }
 
     /** Applies an entry whose payload lies at the start of a file that is named after the index. */

@@ -220,7 +220,7 @@ final class SimulatedCluster implements SteppedCluster.Observer {
             Topic topic = Objects.requireNonNull(image().topic(BESIDE));
             int count = topic.partitions().size();
             if (admin.topics()
-                            .addPartitions(List.of(new TopicEntries.Growth(topic, count + 1, Map.of())))
+                            .addPartitions(List.of(new TopicEntries.Growth(topic, count + 1, Map.of(), false, false)))
                             .get(0)
                             .fault()
                     == null) {

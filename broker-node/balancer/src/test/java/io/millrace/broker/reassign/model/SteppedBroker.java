@@ -32,6 +32,7 @@ import io.millrace.time.Time;
 import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -101,6 +102,7 @@ public final class SteppedBroker {
                         thread,
                         shards,
                         new RecordLoader(admission, node.pool(), node.pool()),
+                        (parent, queue, child) -> new CompletableFuture<>(),
                         FeedMemory.Limits.ofHeap(1 << 30)),
                 new ReassignmentStats(metrics, node),
                 reason -> limits.get());

@@ -145,7 +145,9 @@ public final class DeadLetters {
                     Caller.BROKER.in(known.topic().namespace()),
                     queue.settings().deadLetterTopic());
             for (int number : QueueAdmin.numbers(known, -1)) {
-                int target = number % to.partitions().size();
+                // The letters of a key stay in one partition, and so in order, when either topic grows.
+                int target = known.topic().splits().root(number)
+                        % to.splits().firstCount(to.partitions().size());
                 if (isCopiedHere(known.topic(), number, to, target)) {
                     copy(known, number, to, target, nanos.getAsLong() + timeoutNanos);
                 }

@@ -12,6 +12,7 @@ public enum QueueReason {
     ALL_DONE("All messages have been processed."),
     ALL_LEASED(
             "All deliverable messages are leased to workers, or are waiting behind a leased message with the same key."),
+    PARENT_UNFINISHED("The partition was added, and its parent has unfinished messages with the same keys."),
     NOT_DUE("The remaining messages are not due yet: they are waiting for a retry, or were published with a delay."),
     KEYS_PARKED("The remaining messages have parked keys. Run 'millrace queue unpark' to resume their delivery."),
     WORKERS_BUSY("All workers are busy: none is requesting more messages."),

@@ -21,6 +21,7 @@ import io.millrace.broker.metadata.routing.Bounds;
 import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.topic.DeletionPlans;
+import io.millrace.broker.metadata.topic.GrowthRules;
 import io.millrace.broker.metadata.topic.Topics;
 import io.millrace.broker.rpc.call.AnswerMemory;
 import io.millrace.broker.rpc.call.Callers;
@@ -263,8 +264,12 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
                 () -> AddPartitionsResponse.newBuilder()
                         .setTopic(description(topics.addPartitions(
                                 Callers.current(),
-                                request.getName(),
-                                request.getCount(),
+                                new Topics.Increase(
+                                        request.getName(),
+                                        request.getCount(),
+                                        request.getAllowReordering()
+                                                ? GrowthRules.Consent.REORDERING
+                                                : GrowthRules.Consent.NONE),
                                 request.getValidateOnly(),
                                 deadlines.ofCall())))
                         .build());
@@ -317,6 +322,9 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
                 .setReadOnly(topic.mode().readOnly())
                 .setIgnoresMessageIds(topics.effectiveConfig(topic).idWindowMillis() == 0)
                 .setPartitionCount(topic.partitions().size());
+        if (!topic.splits().isEmpty()) {
+            description.setSplits(topic.splits().message());
+        }
         Mirror mirror = topic.mirror();
         if (mirror != null && !mirror.link().isEmpty()) {
             description

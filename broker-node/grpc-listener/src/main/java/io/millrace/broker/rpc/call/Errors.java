@@ -180,6 +180,7 @@ public final class Errors {
                     PRODUCER_FENCED,
                     SESSION_EXPIRED,
                     EXPECTED_OFFSET_MISMATCH,
+                    PARTITION_SPLIT,
                     GROUP_HAS_MEMBERS,
                     LEASE_EXPIRED,
                     QUEUE_NOT_EMPTY,

@@ -5,6 +5,7 @@ import io.millrace.broker.buffer.ConnectionBuffers;
 import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.management.wire.SearchLimits;
 import io.millrace.protocol.Faults;
+import io.millrace.replay.Splits;
 import io.millrace.schemas.decode.RecordDecoder;
 import io.millrace.v1.FetchPart;
 import io.millrace.v1.FetchResponse;
@@ -84,8 +85,8 @@ final class RecordSearch implements StreamedRead<SearchResponse> {
                 .filter(PartitionRange::hasTo)
                 .mapToLong(range -> range.getTo() - range.getFrom())
                 .sum();
-        this.reading =
-                new FetchSubscription(plan.topic(), "", partitions, AddedPartitions.none(), scan.messages(), deadlines);
+        this.reading = new FetchSubscription(
+                plan.topic(), "", partitions, AddedPartitions.none(), () -> Splits.NONE, scan.messages(), deadlines);
     }
 
     @Override

@@ -71,7 +71,8 @@ record SubscribeStart(
         Map<Integer, Mark> committed = new HashMap<>();
         claimed.forEach((number, claim) -> committed.put(
                 number, CompactionGaps.marked(Bookmarks.mark(claim.getPosition(), -1), claim.getHorizon())));
-        ReplayPlan plan = planner.plan(numbers, claimed.isEmpty() ? from : new Bound.Committed(committed), to);
+        ReplayPlan plan = planner.plan(numbers, claimed.isEmpty() ? from : new Bound.Committed(committed), to)
+                .ordered(topic.name(), topic.splits(), to);
         return new Started(
                 plan,
                 plan.spans().stream()

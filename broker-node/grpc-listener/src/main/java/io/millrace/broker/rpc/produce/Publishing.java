@@ -16,6 +16,7 @@ import io.millrace.broker.rpc.call.ForwardMark;
 import io.millrace.broker.rpc.transport.RequestMemory;
 import io.millrace.protocol.Faults;
 import io.millrace.record.RecordHeader;
+import io.millrace.replication.state.NewBatch;
 import io.millrace.replication.state.Position;
 import io.millrace.replication.state.PositionMove;
 import io.millrace.v1.CommitPart;
@@ -35,7 +36,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores records of clients without a batch encoder, at the leaders of their partitions. Thread safe. It blocks only
- * for the local part of an atomic request, and to find how a retry was first routed. The grant of the request covers the memory.
+ * for the local part of an atomic request, to find how a retry was first routed, and while
+ * partitions are added. The grant of the request covers the memory.
  *
  * @param forwarding null: the broker is standalone
  * @param executor builds the responses
@@ -52,15 +54,25 @@ public record Publishing(
      * fault of the request as a whole.
      */
     CompletableFuture<PublishResponse> publish(Caller caller, PublishRequest request) {
-        return RequestMemory.keptDuring(() -> start(caller, request));
+        return RequestMemory.keptDuring(() -> {
+            if (request.getRecordsCount() > 0) {
+                Callers.tenant().requireStorage();
+            }
+            long deadlineNanos = deadlines.within(
+                    request.getTimeoutMillis(), Context.current().getDeadline());
+            // Whoever has chosen the partitions must choose them again.
+            return request.getPartitionCount() != NewBatch.NOT_ROUTED
+                    ? start(caller, request, deadlineNanos)
+                    : new Rerouting(
+                                    some -> start(caller, some, deadlineNanos),
+                                    () -> plain.awaitGrowth(caller, request.getTopic(), deadlineNanos),
+                                    Context.current().fixedContextExecutor(executor),
+                                    errors::detail)
+                            .publish(request);
+        });
     }
 
-    private CompletableFuture<PublishResponse> start(Caller caller, PublishRequest request) {
-        if (request.getRecordsCount() > 0) {
-            Callers.tenant().requireStorage();
-        }
-        long deadlineNanos =
-                deadlines.within(request.getTimeoutMillis(), Context.current().getDeadline());
+    private CompletableFuture<PublishResponse> start(Caller caller, PublishRequest request, long deadlineNanos) {
         Forwarding others = ForwardMark.isOnCurrentCall() ? forwarding : null;
         if (request.getExpectedEndsCount() + request.getPositionsCount() > 0) {
             return publishJointly(caller, request, others, deadlineNanos);
@@ -78,12 +90,12 @@ public record Publishing(
     private CompletableFuture<PublishResponse> publishJointly(
             Caller caller, PublishRequest request, @Nullable Forwarding others, long deadlineNanos) {
         JointRequest wanted = joint(request);
-        Supplier<CompletableFuture<PublishResponse>> here =
-                () -> CompletableFuture.completedFuture(response(jointly.publish(caller, wanted, deadlineNanos)));
+        Supplier<CompletableFuture<PublishResponse>> here = () -> CompletableFuture.completedFuture(
+                response(jointly.publish(caller, wanted, request.getPartitionCount(), deadlineNanos)));
         return others == null
                 ? here.get()
                 : others.atLeader(
-                        jointly.shard(caller, wanted),
+                        jointly.shard(caller, wanted, deadlineNanos),
                         ProduceServiceGrpc.getPublishMethod(),
                         request,
                         deadlineNanos,
@@ -121,9 +133,13 @@ public record Publishing(
 
     /** Sets the partition of each record. A record for which no partition is found has none, and is refused later. */
     private PublishRequest routed(Caller caller, PublishRequest request, long deadlineNanos) {
-        List<Integer> found =
+        PlainRecords.Routed chosen =
                 plain.route(caller, request.getTopic(), records(request), numbered(request), deadlineNanos);
+        List<Integer> found = chosen.partitions();
         PublishRequest.Builder routed = request.toBuilder();
+        if (request.getPartitionCount() == NewBatch.NOT_ROUTED) {
+            routed.setPartitionCount(chosen.among());
+        }
         for (int i = 0; i < found.size(); i++) {
             if (found.get(i) >= 0) {
                 routed.getRecordsBuilder(i).setPartition(found.get(i));
@@ -133,7 +149,14 @@ public record Publishing(
     }
 
     private CompletableFuture<PublishResponse> publishHere(Caller caller, PublishRequest request, long deadlineNanos) {
-        return plain.publish(caller, request.getTopic(), records(request), numbered(request), deadlineNanos, executor)
+        return plain.publish(
+                        caller,
+                        request.getTopic(),
+                        records(request),
+                        numbered(request),
+                        request.getPartitionCount(),
+                        deadlineNanos,
+                        executor)
                 .thenApply(this::response);
     }
 

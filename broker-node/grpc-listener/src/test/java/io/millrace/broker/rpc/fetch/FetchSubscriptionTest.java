@@ -18,6 +18,7 @@ import io.millrace.record.BatchBuilder;
 import io.millrace.record.BatchHeader;
 import io.millrace.record.Compression;
 import io.millrace.record.RecordHeader;
+import io.millrace.replay.Splits;
 import io.millrace.schemas.decode.RecordDecoder;
 import io.millrace.testing.Seeds;
 import io.millrace.v1.CommitPart;
@@ -70,6 +71,7 @@ final class FetchSubscriptionTest {
                 "",
                 List.of(partitions),
                 AddedPartitions.none(),
+                () -> Splits.NONE,
                 messages,
                 new Deadlines(Duration.ofSeconds(30), nanos::get));
     }

@@ -49,6 +49,8 @@ public final class Formats {
 
         /** A work queue stores whether its creator was allowed to write to its topic. */
         QUEUE_CREATORS(5),
+        /** Partitions are split before others are added, and a topic stores the offsets of its splits. */
+        SPLITS(5),
 
         /** The metadata commands that release 0.2 added, for users, namespaces, exchanges and declared queues. */
         COMMANDS_OF_0_2(2),

@@ -32,7 +32,7 @@ public final class QueueChanges {
         }
         QueueEntry known = topic.queues().get(wanted.name());
         QueueEntry.State before = known == null ? null : known.state();
-        if (topic.isGrowing() && wanted.state() != before) {
+        if ((topic.isGrowing() || topic.isSplitting()) && wanted.state() != before) {
             // The shards of the new partitions attach the queues that the topic has now.
             return refused(
                     ErrorCode.QUEUE_NOT_READY,

@@ -9,6 +9,7 @@ import io.millrace.broker.metadata.link.TopicMode;
 import io.millrace.broker.metadata.policy.QueueConfig;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
+import io.millrace.replay.Splits;
 import io.millrace.replication.state.PartitionId;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param foreignConfig of another protocol, stored verbatim
  * @param features the stored names of its {@link Feature}s; unknown names are kept
  * @param queues its work queues, by name; they are deleted with it
+ * @param splits the order among its partitions, if some were added
  */
 public record Topic(
         UUID id,
@@ -46,7 +48,8 @@ public record Topic(
         List<String> features,
         Map<String, QueueEntry> queues,
         Affinity affinity,
-        TopicMode mode) {
+        TopicMode mode,
+        Splits splits) {
 
     /** A flag of a topic. Its stored name is part of the storage format. */
     enum Feature {
@@ -54,6 +57,10 @@ public record Topic(
         DECLARED("declared"),
         /** The topic is LIVE, and a shard may not have created all its partitions yet. */
         GROWING("growing"),
+        /** Precedes the number of partitions that the topic gets once its shards have split the existing ones. */
+        SPLITTING("splitting:"),
+        /** The announced partitions may break the order of keys. */
+        REORDERING("reordering"),
         /** The topic is CREATING, and a restore writes its partitions. */
         RESTORING("restoring"),
         /** Precedes an id under which the topic's records were backed up. */
@@ -108,7 +115,8 @@ public record Topic(
                 features,
                 queues,
                 Affinity.NONE,
-                TopicMode.WRITABLE);
+                TopicMode.WRITABLE,
+                Splits.NONE);
     }
 
     /** CREATING → LIVE → DELETING → gone; a creation that fails goes CREATING → DELETING. */
@@ -190,6 +198,10 @@ public record Topic(
         return mode.mirror();
     }
 
+    public Topic withSplits(Splits next) {
+        return copy().splits(next).build();
+    }
+
     public Topic withPartitions(List<Partition> next) {
         return copy().partitions(next).build();
     }
@@ -243,6 +255,42 @@ public record Topic(
 
     public List<KeyRange> ranges() {
         return partitions.stream().map(Partition::keys).toList();
+    }
+
+    /** Returns the topic with more partitions announced. Its shards have to split the existing ones. */
+    Topic splitting(int count, boolean breaksOrder) {
+        Topic next =
+                copy().features(featuresWith(Feature.SPLITTING.stored + count)).build();
+        return breaksOrder
+                ? next.copy()
+                        .features(next.featuresWith(Feature.REORDERING.stored))
+                        .build()
+                : next;
+    }
+
+    /** Whether more partitions are announced. Until they are added, the existing ones may refuse routed records. */
+    public boolean isSplitting() {
+        return plannedCount() > partitions.size();
+    }
+
+    /** Returns the number of partitions, including the announced ones. */
+    public int plannedCount() {
+        return features.isEmpty()
+                ? partitions.size()
+                : valuesOf(Feature.SPLITTING)
+                        .mapToInt(Integer::parseInt)
+                        .findAny()
+                        .orElse(partitions.size());
+    }
+
+    /** Whether the announced partitions may break the order of keys. */
+    boolean isReordering() {
+        return has(Feature.REORDERING);
+    }
+
+    /** Whether each partition that is added up to this number takes its keys from one of the existing ones. */
+    public boolean canSplitInto(int count) {
+        return placement == Placement.RANGES || (placement == Placement.MODULO && count % partitions.size() == 0);
     }
 
     /** Returns the topic with more partitions, which shards have to create. */
@@ -316,12 +364,17 @@ public record Topic(
         return state == State.CREATING && has(Feature.RESTORING);
     }
 
-    /** Returns the topic after a restore has written its partitions. */
+    /** Returns the topic after a restore has written its partitions. If it has splits, the shards repeat the last one. */
     public Topic restored() {
-        return copy().state(State.LIVE)
+        Topic live = copy().state(State.LIVE)
                 .features(featuresWithout(Feature.RESTORING))
                 .build()
                 .withMode(mode.restored());
+        return splits.isEmpty() || isGrowing()
+                ? live
+                : live.copy()
+                        .features(live.featuresWith(Feature.GROWING.stored))
+                        .build();
     }
 
     private List<String> featuresWith(String added) {
@@ -363,7 +416,7 @@ public record Topic(
 
     /** Whether partitions of the topic may still have to be created, changed or deleted in a shard. */
     public boolean isPending() {
-        return state != State.LIVE || isGrowing() || mode.isPending();
+        return state != State.LIVE || isGrowing() || isSplitting() || mode.isPending();
     }
 
     /** Returns the topic after its shards have created all partitions, and applied its mode. */
@@ -424,6 +477,7 @@ public record Topic(
         private Map<String, QueueEntry> queues = Topic.this.queues;
         private Affinity affinity = Topic.this.affinity;
         private TopicMode mode = Topic.this.mode;
+        private Splits splits = Topic.this.splits;
 
         Builder id(UUID value) {
             id = value;
@@ -480,6 +534,11 @@ public record Topic(
             return this;
         }
 
+        Builder splits(Splits value) {
+            splits = value;
+            return this;
+        }
+
         Topic build() {
             return new Topic(
                     id,
@@ -494,7 +553,8 @@ public record Topic(
                     features,
                     queues,
                     affinity,
-                    mode);
+                    mode,
+                    splits);
         }
     }
 }

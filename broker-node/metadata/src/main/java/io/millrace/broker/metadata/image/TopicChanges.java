@@ -10,6 +10,7 @@ import io.millrace.broker.metadata.quota.QuotaRules;
 import io.millrace.broker.name.TopicName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.replay.Splits;
 import io.millrace.replication.state.PartitionId;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -117,7 +119,8 @@ public final class TopicChanges {
                 wanted.features(),
                 Map.of(),
                 affinity(image, beside, shape),
-                TopicMode.WRITABLE);
+                TopicMode.WRITABLE,
+                Splits.NONE);
         return beside == null
                 ? Outcome.changed(image.withTopic(as.apply(topic)))
                 : join(image, as.apply(topic), beside, shape.counterparts());
@@ -212,7 +215,7 @@ public final class TopicChanges {
         if (topic == null || topic.state() == Topic.State.DELETING) {
             return unknown(id);
         }
-        return topic.isRestoring() || !topic.isPending()
+        return topic.isRestoring() || !topic.isPending() || topic.ready().equals(topic)
                 ? new Outcome.Unchanged()
                 : Outcome.changed(image.withTopic(topic.ready()));
     }
@@ -314,11 +317,57 @@ public final class TopicChanges {
 
     /**
      * Adds partitions, so that the topic has {@code count}. They can be used once their shards have created them, which
-     * {@link #ready(ClusterImage, UUID)} confirms.
+     * {@link #ready(ClusterImage, UUID)} confirms. This stores no splits, and so serves only formats that have none.
      *
      * @param epochBases of the new partitions, by shard; missing: 0
      */
     public static Outcome addPartitions(ClusterImage image, UUID id, int count, Map<Integer, Integer> epochBases) {
+        return ifGrowable(image, id, topic -> grow(image, topic, count, epochBases));
+    }
+
+    /**
+     * Announces more partitions. The shards then split the existing ones, and {@link #endSplit} adds the new ones. So
+     * nobody can write to an added partition, or read it, before the offset of its split is known.
+     *
+     * @param breaksOrder whether the topic is to remember that keys may have lost their order
+     */
+    public static Outcome beginSplit(ClusterImage image, UUID id, int count, boolean breaksOrder) {
+        return ifGrowable(image, id, topic -> {
+            if (count == topic.plannedCount() && (topic.isSplitting() || topic.isGrowing())) {
+                return new Outcome.Unchanged(); // a retry
+            }
+            Fault fault = growthFault(image, topic, count, breaksOrder || !topic.canSplitInto(count));
+            return fault != null
+                    ? new Outcome.Refused(fault)
+                    : Outcome.changed(image.withTopic(topic.splitting(count, breaksOrder)));
+        });
+    }
+
+    /**
+     * Adds the announced partitions. It checks no limits, because the split partitions refuse routed records until then.
+     *
+     * @param ends the log ends of the existing partitions after their split
+     */
+    public static Outcome endSplit(
+            ClusterImage image, UUID id, int count, List<Long> ends, Map<Integer, Integer> epochBases) {
+        Topic topic = image.topic(id);
+        if (topic == null || topic.state() == Topic.State.DELETING) {
+            return unknown(id);
+        }
+        int before = topic.partitions().size();
+        if (!topic.isSplitting() || count != topic.plannedCount() || ends.size() != before) {
+            return new Outcome.Unchanged(); // another broker was faster
+        }
+        List<Integer> parents = topic.canSplitInto(count)
+                ? topic.counterparts(topic.placement(), ranges(topic, count)).subList(before, count)
+                : List.of();
+        // In a compacted topic, a later record does not replace one that is in the parent.
+        boolean breaksOrder =
+                topic.isReordering() || CleanupConfig.effective(topic.config()).compacts();
+        return added(image, topic.withSplits(topic.splits().after(ends, parents, breaksOrder)), count, epochBases);
+    }
+
+    private static Outcome ifGrowable(ClusterImage image, UUID id, Function<Topic, Outcome> change) {
         Topic topic = image.topic(id);
         if (topic == null || topic.state() == Topic.State.DELETING) {
             return unknown(id);
@@ -326,9 +375,7 @@ public final class TopicChanges {
         if (SchemasTopic.isOwned(topic)) {
             return new Outcome.Refused(SchemasTopic.refusal("add partitions"));
         }
-        return topic.mode().isMirrored()
-                ? followsSource(topic, "its partitions")
-                : grow(image, topic, count, epochBases);
+        return topic.mode().isMirrored() ? followsSource(topic, "its partitions") : change.apply(topic);
     }
 
     /** As {@link #addPartitions}, also for a mirror. */
@@ -337,17 +384,34 @@ public final class TopicChanges {
         if (count == before && topic.isGrowing()) {
             return new Outcome.Unchanged(); // a retry
         }
-        String reason = refusal(topic, count);
-        if (reason != null) {
-            return Outcome.refused(ErrorCode.INVALID_REQUEST, topic.resource(), reason);
-        }
-        Fault overQuota = QuotaRules.partitionsFault(
-                image.quotas(), topic.namespace(), image.topics().partitionsOf(topic.namespace()), count - before);
-        if (overQuota != null) {
-            return new Outcome.Refused(overQuota);
-        }
-        List<KeyRange> ranges =
-                topic.placement() == Placement.RANGES ? KeyRange.split(topic.ranges(), count) : KeyRange.divide(count);
+        Fault fault = growthFault(image, topic, count, true);
+        return fault != null ? new Outcome.Refused(fault) : added(image, topic, count, epochBases);
+    }
+
+    /** As {@link #grow}, for a mirror whose source has kept the order of its keys. */
+    public static Outcome growInOrder(ClusterImage image, Topic topic, int count) {
+        Fault fault = growthFault(image, topic, count, false);
+        return fault != null ? new Outcome.Refused(fault) : added(image, topic, count, Map.of());
+    }
+
+    private static @Nullable Fault growthFault(ClusterImage image, Topic topic, int count, boolean breaksOrder) {
+        String reason = refusal(topic, count, breaksOrder);
+        return reason != null
+                ? Fault.of(ErrorCode.INVALID_REQUEST, topic.resource(), reason)
+                : QuotaRules.partitionsFault(
+                        image.quotas(),
+                        topic.namespace(),
+                        image.topics().partitionsOf(topic.namespace()),
+                        count - topic.partitions().size());
+    }
+
+    private static List<KeyRange> ranges(Topic topic, int count) {
+        return topic.placement() == Placement.RANGES ? KeyRange.split(topic.ranges(), count) : KeyRange.divide(count);
+    }
+
+    private static Outcome added(ClusterImage image, Topic topic, int count, Map<Integer, Integer> epochBases) {
+        int before = topic.partitions().size();
+        List<KeyRange> ranges = ranges(topic, count);
         List<Topic.Partition> all = new ArrayList<>(count);
         for (Topic.Partition partition : topic.partitions()) {
             all.add(new Topic.Partition(ranges.get(all.size()), partition.parents(), partition.chain()));
@@ -399,10 +463,13 @@ public final class TopicChanges {
         return isOutdated ? new Outcome.Unchanged() : ready(image, id);
     }
 
-    private static @Nullable String refusal(Topic topic, int count) {
+    private static @Nullable String refusal(Topic topic, int count, boolean breaksOrder) {
         int before = topic.partitions().size();
         if (topic.state() == Topic.State.CREATING) {
             return "The topic is being created. Try again in a moment.";
+        }
+        if (topic.isSplitting()) {
+            return "The topic is growing to " + topic.plannedCount() + " partitions. Try again in a moment.";
         }
         if (count <= before) {
             return "The topic has " + before
@@ -413,10 +480,11 @@ public final class TopicChanges {
             if (queue.state() != QueueEntry.State.LIVE) {
                 return "Queue " + queue.name() + " is being created or deleted. Try again in a moment.";
             }
-            if (queue.settings().keyed()) {
+            if (breaksOrder && queue.settings().keyed()) {
                 return "Queue " + queue.name()
                         + " delivers the messages of each key in order, and adding partitions would break"
-                        + " that order. Partitions can be added only if all queues of the topic are unordered.";
+                        + " that order. Such a topic grows only with 'millrace topic alter', after the cluster's upgrade is finalized,"
+                        + " and if its placement is ranges or the number of partitions is multiplied.";
             }
         }
         return null;

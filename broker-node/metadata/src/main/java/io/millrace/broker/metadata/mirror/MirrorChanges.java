@@ -17,6 +17,7 @@ import io.millrace.broker.metadata.link.Mirror.State;
 import io.millrace.broker.metadata.link.TopicMode;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.replay.Splits;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -44,8 +45,9 @@ public final class MirrorChanges {
      * @param ranges of all partitions
      * @param config the copied settings
      * @param epochBase the minimum for all partitions
+     * @param splits apply unchanged, because a mirror has the offsets of its source
      */
-    public record Shape(List<KeyRange> ranges, Map<String, String> config, int epochBase) {
+    public record Shape(List<KeyRange> ranges, Map<String, String> config, int epochBase, Splits splits) {
         public Shape {
             ranges = List.copyOf(ranges);
             config = Map.copyOf(config);
@@ -152,6 +154,7 @@ public final class MirrorChanges {
                 image,
                 wanted,
                 topic -> shaped(topic, shape.ranges(), shape.epochBase())
+                        .withSplits(shape.splits())
                         .withMode(topic.mode().next(mirror, false)));
     }
 
@@ -167,7 +170,10 @@ public final class MirrorChanges {
         }
         ClusterImage grown = image;
         if (shape.ranges().size() > before.partitions().size()) {
-            Outcome outcome = TopicChanges.grow(image, before, shape.ranges().size(), Map.of());
+            int count = shape.ranges().size();
+            Outcome outcome = shape.splits().of(count - 1) == null
+                    ? TopicChanges.grow(image, before, count, Map.of())
+                    : TopicChanges.growInOrder(image, before, count);
             if (!(outcome instanceof Outcome.Changed changed)) {
                 return outcome;
             }
@@ -177,7 +183,12 @@ public final class MirrorChanges {
         Map<String, String> config = new HashMap<>(topic.config());
         config.putAll(shape.config());
         List<KeyRange> ranges = shape.ranges().size() > before.partitions().size() ? shape.ranges() : topic.ranges();
-        Topic next = shaped(topic, ranges, shape.epochBase()).withConfig(config, topic.foreignConfig());
+        // A broker of the source whose metadata is old lacks the newest partitions and their splits.
+        boolean hasSplits =
+                shape.ranges().size() == ranges.size() && !shape.splits().isEmpty();
+        Topic next = shaped(topic, ranges, shape.epochBase())
+                .withSplits(hasSplits ? shape.splits() : topic.splits())
+                .withConfig(config, topic.foreignConfig());
         boolean isRaised = before.partitions().stream().anyMatch(one -> one.epochBase() < shape.epochBase());
         return next.equals(before)
                 ? new Outcome.Unchanged()

@@ -10,6 +10,7 @@ import io.millrace.broker.metadata.link.LinkEntry;
 import io.millrace.broker.metadata.link.Mirror;
 import io.millrace.broker.metadata.mirror.MirrorChanges.Shape;
 import io.millrace.internal.v1.MirrorCommand;
+import io.millrace.replay.Splits;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -125,14 +126,18 @@ public final class MirrorCommands {
     }
 
     private static MirrorCommand.Shape encode(Shape shape) {
-        return MirrorCommand.Shape.newBuilder()
+        MirrorCommand.Shape.Builder wire = MirrorCommand.Shape.newBuilder()
                 .addAllKeyLows(shape.ranges().stream().map(KeyRange::low).toList())
                 .putAllConfig(shape.config())
-                .setEpochBase(shape.epochBase())
-                .build();
+                .setEpochBase(shape.epochBase());
+        return (shape.splits().isEmpty() ? wire : wire.setSplits(shape.splits().message())).build();
     }
 
     private static Shape decode(MirrorCommand.Shape shape) {
-        return new Shape(KeyRange.startingAt(shape.getKeyLowsList()), shape.getConfigMap(), shape.getEpochBase());
+        return new Shape(
+                KeyRange.startingAt(shape.getKeyLowsList()),
+                shape.getConfigMap(),
+                shape.getEpochBase(),
+                Splits.of(shape.getSplits()));
     }
 }

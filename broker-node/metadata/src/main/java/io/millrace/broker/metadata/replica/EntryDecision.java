@@ -25,6 +25,7 @@ import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import io.millrace.internal.v1.AddPartitions;
 import io.millrace.internal.v1.AlterTopic;
 import io.millrace.internal.v1.BackupCommand;
 import io.millrace.internal.v1.BindingRow;
@@ -252,12 +253,7 @@ final class EntryDecision {
                 yield ExchangeChanges.unbind(
                         image, Namespace.ofStored(row.getNamespace()), row.getSource(), ExchangeCodec.binding(row));
             }
-            case ADD_PARTITIONS ->
-                TopicChanges.addPartitions(
-                        image,
-                        IdBytes.id(entry.getAddPartitions().getTopicId()),
-                        entry.getAddPartitions().getCount(),
-                        entry.getAddPartitions().getEpochBasesMap());
+            case ADD_PARTITIONS -> addPartitions(image, entry.getAddPartitions());
             case DECLARE_QUEUE ->
                 QueueChanges.declare(
                         image,
@@ -353,5 +349,16 @@ final class EntryDecision {
         List<PartitionId> group =
                 request.partitions().size() == 1 ? Colocation.wholeGroups(image, request.partitions()) : List.of();
         return ReassignmentChanges.begin(image, group.isEmpty() ? request : request.with(group));
+    }
+
+    private static Outcome addPartitions(ClusterImage image, AddPartitions command) {
+        UUID id = IdBytes.id(command.getTopicId());
+        if (command.getBeginsSplit()) {
+            return TopicChanges.beginSplit(image, id, command.getCount(), command.getBreaksOrder());
+        }
+        return command.getSplitEndsCount() > 0
+                ? TopicChanges.endSplit(
+                        image, id, command.getCount(), command.getSplitEndsList(), command.getEpochBasesMap())
+                : TopicChanges.addPartitions(image, id, command.getCount(), command.getEpochBasesMap());
     }
 }

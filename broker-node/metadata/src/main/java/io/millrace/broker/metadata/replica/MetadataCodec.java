@@ -34,6 +34,7 @@ import io.millrace.internal.v1.TopicPlacement;
 import io.millrace.internal.v1.TopicRow;
 import io.millrace.internal.v1.TopicState;
 import io.millrace.internal.v1.TopicTimestamps;
+import io.millrace.replay.Splits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -191,6 +192,9 @@ public final class MetadataCodec {
         if (topic.mode().version() > 0) {
             row.setMode(MirrorCodec.row(topic.mode()));
         }
+        if (!topic.splits().isEmpty()) {
+            row.setSplits(topic.splits().message());
+        }
         for (Topic.Partition partition : topic.partitions()) {
             PartitionRow.Builder partitionRow = PartitionRow.newBuilder()
                     .setKeyLow(partition.keys().low())
@@ -234,7 +238,8 @@ public final class MetadataCodec {
                         .map(QueueCodec::queue)
                         .collect(Collectors.toMap(QueueEntry::name, queue -> queue)),
                 LayoutCodec.affinity(row.getAffinity()),
-                MirrorCodec.mode(row.getMode()));
+                MirrorCodec.mode(row.getMode()),
+                Splits.of(row.getSplits()));
     }
 
     public static CreateTopicIntent intent(NewTopic topic) {

@@ -2,6 +2,7 @@ package io.millrace.broker.metadata.replica;
 
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
@@ -46,8 +47,11 @@ public record TopicEntries(MetadataShard metadata) {
      *
      * @param count of the topic afterwards
      * @param epochBases of the new partitions, by shard; missing: 0
+     * @param splits whether the existing partitions are split first, which needs {@link Formats.Capability#SPLITS}
+     * @param breaksOrder as in {@link TopicChanges#beginSplit}
      */
-    public record Growth(Topic topic, int count, Map<Integer, Integer> epochBases) {}
+    public record Growth(
+            Topic topic, int count, Map<Integer, Integer> epochBases, boolean splits, boolean breaksOrder) {}
 
     public List<ItemResult<NewTopic>> create(List<NewTopic> topics) {
         return change(topics, topic -> MetadataEntry.newBuilder().setCreateTopic(MetadataCodec.intent(topic)));
@@ -100,7 +104,19 @@ public record TopicEntries(MetadataShard metadata) {
                         .setAddPartitions(AddPartitions.newBuilder()
                                 .setTopicId(IdBytes.of(growth.topic().id()))
                                 .setCount(growth.count())
-                                .putAllEpochBases(growth.epochBases())));
+                                .putAllEpochBases(growth.epochBases())
+                                .setBeginsSplit(growth.splits())
+                                .setBreaksOrder(growth.splits() && growth.breaksOrder())));
+    }
+
+    /** As {@link TopicChanges#endSplit}. */
+    public ClusterImage endSplit(Topic topic, List<Long> ends, Map<Integer, Integer> epochBases) {
+        return metadata.change(MetadataEntry.newBuilder()
+                .setAddPartitions(AddPartitions.newBuilder()
+                        .setTopicId(IdBytes.of(topic.id()))
+                        .setCount(topic.plannedCount())
+                        .addAllSplitEnds(ends)
+                        .putAllEpochBases(epochBases)));
     }
 
     /** Makes changes of {@link MirrorCommands}. */

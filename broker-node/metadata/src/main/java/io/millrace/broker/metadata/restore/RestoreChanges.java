@@ -159,6 +159,7 @@ public final class RestoreChanges {
                         created.restoring()
                                 .withPartitions(placed(wanted, created))
                                 .withQueues(queues)
+                                .withSplits(wanted.splits())
                                 .withAffinity(wanted.affinity())
                                 .withMode(wanted.mode()),
                         image.policies(wanted.namespace())));

@@ -93,6 +93,17 @@ record BoundsCalls(Partitions partitions, Router router) {
                 .reduce(PlannedLoss.NONE, PlannedLoss::and);
     }
 
+    boolean isKeyless(Topic topic, long deadlineNanos) {
+        return query(
+                        topic,
+                        Numbers.ALL,
+                        BoundsRequest.newBuilder().setFindKeys(true).build(),
+                        deadlineNanos)
+                .values()
+                .stream()
+                .allMatch(one -> one.getKeyless() || one.getLogStart() == one.getLogEnd());
+    }
+
     Set<Integer> atStart(Topic topic, Map<Integer, Long> offsets, long deadlineNanos) {
         Map<Integer, PartitionBounds> bounds = query(
                 Partitions.asOf(partitions.image(), topic),
@@ -169,6 +180,7 @@ record BoundsCalls(Partitions partitions, Router router) {
         Shard led = partitions.shard(request.getShard());
         BoundsResponse.Builder response = BoundsResponse.newBuilder();
         Set<UUID> namedReaders = new HashSet<>();
+        KeySearch keys = new KeySearch(led);
         for (PartitionStatus status : led.partitions(topic, wanted::contains)) {
             RetentionOutlook retention = led.starts().outlook(status.id());
             long first = led.starts().first(status.id());
@@ -181,6 +193,7 @@ record BoundsCalls(Partitions partitions, Router router) {
                                     : first)
                     .setExpiredReadable(Math.max(0, first - status.logStart()))
                     .setLogEnd(status.logEnd())
+                    .setKeyless(request.getFindKeys() && keys.isKeyless(status))
                     .setRecords(status.records())
                     .setHasMarkers(status.markersEnd() > status.logStart())
                     .setBytes(status.bytes())

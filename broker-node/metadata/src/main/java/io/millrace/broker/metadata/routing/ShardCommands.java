@@ -383,6 +383,11 @@ public final class ShardCommands {
         return bounds.atStart(topic, offsets, deadlineNanos);
     }
 
+    /** Returns whether no record of a topic has a key. False may also mean that there are too many to check. */
+    public boolean isKeyless(Topic topic, long deadlineNanos) {
+        return bounds.isKeyless(topic, deadlineNanos);
+    }
+
     /** Returns what is stored of a named producer's recent request, for each partition that has some. */
     public Map<Integer, Producer.Content> storedRecords(
             Topic topic, long producerId, int sequence, long deadlineNanos) {

@@ -35,7 +35,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Creates and deletes partitions, and sets their write modes, until the data shards match the metadata. For each {@linkplain Topic#isPending pending}
- * topic it runs an idempotent step in each of the topic's shards, and then confirms the change in the metadata.
+ * topic it runs an idempotent step in each of the topic's shards, and then confirms the change in the metadata. A topic that grows takes two such
+ * rounds: the first splits its partitions and adds the new ones to the metadata, and the second creates them.
  *
  * <p>The leader of the shard of partition 0 reconciles a topic, and the other brokers stand by. That leader may be slow
  * or cut off. So a broker takes over when its request has waited for half a
@@ -103,7 +104,13 @@ public final class PartitionReconciler implements Coordinator {
             CoordinatorThread thread,
             Executor calls) {
         this.partitions = partitions;
-        this.steps = new PartitionSteps(metadata.topics(), commands, onCreated, thread::machineNanos);
+        this.steps = new PartitionSteps(
+                metadata.topics(),
+                commands,
+                () -> EpochBases.of(
+                        metadata.image(), shard -> partitions.leader(shard).term()),
+                onCreated,
+                thread::machineNanos);
         this.thread = thread;
         this.calls = calls;
         this.check = thread.timer(this::takeOverAbandoned);
@@ -209,7 +216,7 @@ public final class PartitionReconciler implements Coordinator {
     }
 
     private static int partitionsWanted(Topic topic) {
-        return topic.state() == Topic.State.DELETING ? 0 : topic.partitions().size();
+        return topic.state() == Topic.State.DELETING ? 0 : topic.plannedCount();
     }
 
     private void startIfLeader(Task task) {

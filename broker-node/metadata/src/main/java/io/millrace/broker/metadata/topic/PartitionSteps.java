@@ -16,6 +16,7 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.ShardCommand.NewPartition;
 import io.millrace.replication.state.ShardCommand.OnQueue;
+import io.millrace.replication.state.ShardCommand.SplitPartitions;
 import io.millrace.replication.state.mirror.MirrorCommand.SetWriteMode;
 import io.millrace.replication.state.mode.WriteMode;
 import io.millrace.replication.state.queue.QueueChange;
@@ -23,22 +24,32 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /** The writes of the {@link PartitionReconciler}. All are idempotent, and go to the leader on any broker. Blocks. */
 public record PartitionSteps(
-        TopicEntries entries, ShardCommands commands, Consumer<List<Topic>> onCreated, LongSupplier nanos) {
+        TopicEntries entries,
+        ShardCommands commands,
+        Supplier<Map<Integer, Integer>> epochBases,
+        Consumer<List<Topic>> onCreated,
+        LongSupplier nanos) {
     /** Maximum number of partitions that one command creates, so that the entry's header stays small. */
     private static final int PARTITIONS_PER_COMMAND = 500;
 
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    /** The confirmations of other topics wait meanwhile. The shards have just answered, so this is enough. */
+    private static final long SPLIT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     /**
      * Creates or deletes the partitions of topics in a data shard, or confirms the topics in the metadata shard.
@@ -50,16 +61,50 @@ public record PartitionSteps(
         List<Topic> kept = topics.stream().filter(topic -> !isDeleted(topic)).toList();
         List<Topic> deleted = topics.stream().filter(PartitionSteps::isDeleted).toList();
         if (shard == ShardEntry.METADATA_SHARD) {
-            Iterator<ItemResult<Topic>> ready = confirm(kept, entries::ready);
+            Iterator<ItemResult<Topic>> ready =
+                    confirm(kept.stream().filter(topic -> !topic.isSplitting()).toList(), entries::ready);
             Iterator<ItemResult<Topic>> gone = confirm(deleted, entries::gone);
             return topics.stream()
-                    .map(topic -> (isDeleted(topic) ? gone : ready).next().then(confirmed -> true))
+                    .map(topic -> topic.isSplitting() && !isDeleted(topic)
+                            ? ItemResult.attempt(() -> endSplit(topic))
+                            : (isDeleted(topic) ? gone : ready).next().then(confirmed -> true))
                     .toList();
         }
         long deadlineNanos = nanos.getAsLong() + TIMEOUT_NANOS;
         Set<UUID> unfinished =
                 commands.router().run(deadlineNanos, image -> write(image, shard, kept, deleted, deadlineNanos));
         return ItemResult.each(topics, topic -> !unfinished.contains(topic.id()));
+    }
+
+    /** Repeats the split of all partitions to learn their log ends, and adds the announced partitions. */
+    private boolean endSplit(Topic topic) {
+        long deadlineNanos = nanos.getAsLong() + SPLIT_TIMEOUT_NANOS;
+        SortedMap<Integer, Long> ends = new TreeMap<>();
+        var unused = commands.router().run(deadlineNanos, image -> {
+            Topic now = Partitions.asOf(image, topic);
+            for (int shard : now.shards()) {
+                for (SplitPartitions split : splits(shard, now, topic)) {
+                    List<Long> found = commands.execute(new Route(shard, image), split, topic.resource(), deadlineNanos)
+                            .ends();
+                    IntStream.range(0, found.size())
+                            .forEach(i -> ends.put(split.numbers().get(i), found.get(i)));
+                }
+            }
+            return true;
+        });
+        var unusedImage = entries.endSplit(topic, List.copyOf(ends.values()), epochBases.get());
+        return true;
+    }
+
+    /** Returns the commands that split the partitions of a topic in a shard. {@code placed} says which shard has them now. */
+    private static List<SplitPartitions> splits(int shard, Topic placed, Topic topic) {
+        List<Integer> numbers = IntStream.range(0, topic.partitions().size())
+                .filter(number -> placed.partitions().get(number).shard() == shard)
+                .boxed()
+                .toList();
+        return Lists.partition(numbers, PARTITIONS_PER_COMMAND).stream()
+                .map(some -> new SplitPartitions(topic.id(), some, topic.plannedCount()))
+                .toList();
     }
 
     /**
@@ -105,7 +150,7 @@ public record PartitionSteps(
         return results.iterator();
     }
 
-    /** Returns the commands that create the partitions of topics in a shard, and then set their modes and attach their queues. */
+    /** Returns the commands that create the partitions of topics in a shard, and then split them, set their modes and attach their queues. */
     public static List<ShardCommand<?>> creation(ClusterImage image, int shard, List<Topic> topics) {
         List<NewPartition> partitions = new ArrayList<>();
         for (Topic topic : topics) {
@@ -126,6 +171,10 @@ public record PartitionSteps(
         Lists.partition(partitions, PARTITIONS_PER_COMMAND)
                 .forEach(some -> all.add(new ShardCommand.CreatePartitions(some)));
         for (Topic topic : topics) {
+            // A mirror or a restored topic has the splits of other shards, and must refuse the same batches.
+            if (topic.isSplitting() || !topic.splits().isEmpty()) {
+                all.addAll(splits(shard, topic, topic));
+            }
             if (topic.mode().version() > 0) {
                 all.addAll(modeChange(shard, topic));
             }

@@ -8,8 +8,10 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.metadata.image.CleanupConfig;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
+import io.millrace.broker.metadata.image.Formats.Capability;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.broker.metadata.image.Topic;
@@ -47,6 +49,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -72,6 +75,7 @@ public record Topics(
         RandomGenerator random,
         LongSupplier nanos) {
     private static final Logger LOG = LoggerFactory.getLogger(Topics.class);
+    private static final long BOUNDS_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /**
      * The defaults and limits of topics.
@@ -136,7 +140,7 @@ public record Topics(
     public record SettingsChange(String name, TopicChanges.Settings settings) {}
 
     /** A client's request for more partitions; {@code count}: of the topic afterwards. */
-    public record Increase(String name, int count) {}
+    public record Increase(String name, int count, GrowthRules.Consent consent) {}
 
     /** A client's request to delete the records of partitions; {@code starts}: the new log starts, by partition. */
     public record Trim(Topic topic, Map<Integer, Long> starts) {
@@ -214,7 +218,8 @@ public record Topics(
             int count = wanted.ranges().size();
             planned.check(request.link().resource(), count, count);
             planned.add(count);
-            Shape shape = new Shape(wanted.ranges(), wanted.config(), Math.max(minEpochBase, wanted.epochBase()));
+            Shape shape = new Shape(
+                    wanted.ranges(), wanted.config(), Math.max(minEpochBase, wanted.epochBase()), wanted.splits());
             return MirrorCommands.create(newId(), request.link().name(), request.origin(), request.placement(), shape);
         });
     }
@@ -465,6 +470,18 @@ public record Topics(
             Caller caller, String name, Map<String, String> wanted, List<String> reset, boolean validateOnly) {
         SettingsChange change =
                 new SettingsChange(name, new TopicChanges.Settings(wanted, Set.copyOf(reset), Map.of(), Set.of()));
+        Topic known = metadata.image().topic(caller.qualify(name));
+        if (known != null
+                && !known.splits().isEmpty()
+                && !CleanupConfig.effective(known.config()).compacts()) {
+            Topic next = alterAll(caller, List.of(change), true, nanos.getAsLong())
+                    .get(0)
+                    .get();
+            if (CleanupConfig.effective(next.config()).compacts()) {
+                throwIf(GrowthRules.compactionFault(
+                        next, bounds(next, Numbers.ALL, nanos.getAsLong() + BOUNDS_TIMEOUT_NANOS)));
+            }
+        }
         return alterAll(caller, List.of(change), validateOnly, nanos.getAsLong())
                 .get(0)
                 .get();
@@ -506,12 +523,11 @@ public record Topics(
     }
 
     /**
-     * Adds partitions, so that the topic has {@code count}; returns the topic once they can be used. Records of a key
-     * may then be written to another partition than earlier ones. With {@code validateOnly}, returns the topic as it
-     * would be.
+     * Adds partitions, so that the topic has {@code count}; returns the topic once they can be used. {@link GrowthRules}
+     * may refuse that. With {@code validateOnly}, returns the topic as it would be.
      */
-    public Topic addPartitions(Caller caller, String name, int count, boolean validateOnly, long deadlineNanos) {
-        return addAllPartitions(caller, List.of(new Increase(name, count)), validateOnly, deadlineNanos)
+    public Topic addPartitions(Caller caller, Increase increase, boolean validateOnly, long deadlineNanos) {
+        return addAllPartitions(caller, List.of(increase), validateOnly, deadlineNanos)
                 .get(0)
                 .get();
     }
@@ -535,17 +551,19 @@ public record Topics(
             int more = increase.count() - topic.partitions().size();
             planned.check(topic.resource(), increase.count(), more);
             planned.checkShare(caller.namespace(), more);
+            boolean splits = metadata.image().has(Capability.SPLITS);
+            // The metadata's refusals come first, because no confirmation lifts them.
+            var unused = preview(new Growth(topic, increase.count(), epochBases, splits, false));
+            // This also shows that all shards have leaders. A split that waits for one blocks the writes to the others.
+            boolean hasRecords = bounds(topic, Numbers.ALL, deadlineNanos).values().stream()
+                    .anyMatch(one -> one.logStart() < one.logEnd());
+            boolean breaksOrder = GrowthRules.check(
+                    topic, increase, splits, hasRecords, () -> commands.isKeyless(topic, deadlineNanos));
             planned.add(more);
-            return new Growth(topic, increase.count(), epochBases);
+            return new Growth(topic, increase.count(), epochBases, splits, breaksOrder);
         });
         if (validateOnly) {
-            return then(checked, one -> {
-                UUID id = one.topic().id();
-                return outcome(
-                        TopicChanges.addPartitions(metadata.image(), id, one.count(), epochBases),
-                        id,
-                        one.topic().name());
-            });
+            return then(checked, this::preview);
         }
         return inBatches(
                 checked,
@@ -561,6 +579,25 @@ public record Topics(
                                         one -> current(one.topic())),
                                 begun -> reconciler.await(begun, deadlineNanos)),
                         topic -> logged("Added partitions to", live(topic))));
+    }
+
+    /** Returns a topic with the partitions that it would have. */
+    private Topic preview(Growth growth) {
+        ClusterImage image = metadata.image();
+        UUID id = growth.topic().id();
+        ClusterImage.Outcome outcome = growth.splits()
+                ? TopicChanges.beginSplit(image, id, growth.count(), growth.breaksOrder())
+                : TopicChanges.addPartitions(image, id, growth.count(), growth.epochBases());
+        if (growth.splits() && outcome instanceof ClusterImage.Outcome.Changed begun) {
+            List<Long> ends = Collections.nCopies(growth.topic().partitions().size(), 0L);
+            outcome = TopicChanges.endSplit(begun.image(), id, growth.count(), ends, growth.epochBases());
+        }
+        return outcome(outcome, id, growth.topic().name());
+    }
+
+    /** Blocks until the announced partitions of a topic can be used, and until this broker shows them. */
+    public void awaitGrowth(Topic topic, long deadlineNanos) {
+        var unused = reconciler.await(List.of(topic), deadlineNanos).get(0).get();
     }
 
     /** Makes a topic read-only or writable. Returns the topic once all its shards have applied the change. */
@@ -579,7 +616,7 @@ public record Topics(
         Topic now = metadata.image().topic(growth.topic().id());
         return growth.topic().partitions().size() < growth.count()
                 && now != null
-                && now.partitions().size() == growth.count();
+                && now.plannedCount() == growth.count();
     }
 
     /** Checks the caller's right to a change. */

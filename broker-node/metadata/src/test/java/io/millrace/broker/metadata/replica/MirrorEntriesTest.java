@@ -21,6 +21,7 @@ import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
 import io.millrace.internal.v1.MetadataEntry;
 import io.millrace.internal.v1.MirrorCommand;
+import io.millrace.replay.Splits;
 import io.millrace.storage.index.MemoryRows;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -46,7 +47,7 @@ final class MirrorEntriesTest {
     private ClusterImage image = changed(formed(2).raiseFormats(3));
 
     private static Shape shape(int partitions, Map<String, String> config, int epochBase) {
-        return new Shape(KeyRange.divide(partitions), config, epochBase);
+        return new Shape(KeyRange.divide(partitions), config, epochBase, Splits.NONE);
     }
 
     private static MirrorCommand creation() {
@@ -141,6 +142,18 @@ final class MirrorEntriesTest {
         apply(MirrorCommands.follow(topic(), shape(3, Map.of(), 1_600_000)));
         assertThat(topic().partitions()).extracting(Topic.Partition::epochBase).containsOnly(1_600_000);
         assertThat(topic().mode().version()).isEqualTo(version + 1);
+    }
+
+    @Test
+    void aMirrorTakesTheSplitsOfItsSourceAndKeepsThem() {
+        mirror();
+        Splits splits = Splits.NONE.after(List.of(7L, 9L), List.of(0, 1), false);
+
+        apply(MirrorCommands.follow(topic(), new Shape(KeyRange.divide(4), Map.of(), 0, splits)));
+
+        assertThat(topic().splits()).isEqualTo(splits);
+        assertThat(decide(MirrorCommands.follow(topic(), shape(2, Map.of(), 0))))
+                .isInstanceOf(Outcome.Unchanged.class);
     }
 
     @Test

@@ -21,6 +21,7 @@ import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.broker.name.Namespace;
 import io.millrace.internal.v1.MetadataEntry;
 import io.millrace.internal.v1.RestoreRow;
+import io.millrace.replay.Splits;
 import io.millrace.replication.state.Retention;
 import io.millrace.storage.index.MemoryRows;
 import java.io.IOException;
@@ -139,6 +140,17 @@ final class RestoreEntriesTest {
         assertThat(metadata.image().layout().epochFloor()).isEqualTo(1_000_000);
         ClusterImage grown = changed(TopicChanges.addPartitions(metadata.image(), TOPIC, 4, Map.of()));
         assertThat(Objects.requireNonNull(grown.topic(TOPIC)).formerIds()).containsExactly(FORMER);
+    }
+
+    @Test
+    void aRestoredTopicKeepsItsSplitsAndItsShardsRepeatThem() {
+        Splits splits = Splits.NONE.after(List.of(7L), List.of(0, 0), true);
+        begin(entries);
+        entries.addTopics(List.of(backedUp(3).withSplits(splits)));
+        entries.end(3, "");
+
+        assertThat(topic().splits()).isEqualTo(splits);
+        assertThat(topic().isPending()).isTrue();
     }
 
     @Test

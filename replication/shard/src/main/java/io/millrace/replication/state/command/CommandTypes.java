@@ -30,6 +30,7 @@ public final class CommandTypes {
                     ReassignmentCommands.TYPES,
                     TieringCommands.TYPES,
                     WriteModeCommands.TYPES,
+                    SplitCommands.TYPES,
                     MirrorCommands.TYPES,
                     MaintenanceCommands.TYPES)
             .flatMap(List::stream)

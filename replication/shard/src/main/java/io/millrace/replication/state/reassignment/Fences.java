@@ -30,6 +30,7 @@ import io.millrace.replication.state.ShardCommand.RestoreRows;
 import io.millrace.replication.state.ShardCommand.RetireGroup;
 import io.millrace.replication.state.ShardCommand.SetOwners;
 import io.millrace.replication.state.ShardCommand.SetPosition;
+import io.millrace.replication.state.ShardCommand.SplitPartitions;
 import io.millrace.replication.state.ShardCommand.StorePositions;
 import io.millrace.replication.state.ShardCommand.StoredPosition;
 import io.millrace.replication.state.ShardCommand.Subscribe;
@@ -129,6 +130,7 @@ public final class Fences {
                     (c, fences) -> ShardRestore.partitions(c).stream().anyMatch(fences::partition)
                             || ShardRestore.groups(c).stream().anyMatch(fences::groupOrAbsent)),
             rule(SetWriteMode.class, (c, fences) -> c.partitions().stream().anyMatch(fences::partition)),
+            rule(SplitPartitions.class, (c, fences) -> c.partitions().stream().anyMatch(fences::partition)),
             rule(MirrorPositions.class, (c, fences) -> fences.positions(c.positions())),
             exempt(PutMirrorProgress.class), // names fenced partitions in its answer
             exempt(WriteMarkers.class), // skips fenced partitions, and reports that it is incomplete

@@ -30,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  * whether it covers all deleted records u8, both ends of the deleted offsets without records i64, the number of steps u8, and
  * for each step its end i64 and bits u8. Version 6 (formats 5) is used only in a compacted topic. It has the length u16 and the bytes
  * of the message {@link Compacted}, and then a whole value of another version.
+ * Version 7 (formats 5), of a partition that was split, is version 5 with the topic's number of partitions i32 after the promotion
+ * offset. Its {@link TimeOrder} may be absent.
  *
  * <p>Lookup, version 1: {@code 'I' topic 16 B, number i32} → handle u32.
  */
@@ -44,7 +46,9 @@ public final class PartitionRow {
     private static final byte VERSION_WITH_MODE = 4;
     private static final int SIZE_WITH_MODE = SIZE_WITH_MARKERS + 1 + 2 * 8;
     private static final byte VERSION_WITH_TIMES = 5;
-    private static final int SIZE_WITH_TIMES = SIZE_WITH_MODE + 3 * 8 + 2;
+
+    private static final byte VERSION_WITH_SPLIT = 7;
+    private static final int TIMES_SIZE = 3 * 8 + 2;
     private static final int STEP_SIZE = 8 + 1;
     private static final byte VERSION_COMPACTED = 6;
 
@@ -131,11 +135,14 @@ public final class PartitionRow {
         MarkerBounds markers = partition.markers();
         WriteState write = partition.write();
         TimeOrder times = partition.times();
-        byte version = times != null
-                ? VERSION_WITH_TIMES
-                : !write.isInitial() ? VERSION_WITH_MODE : markers.end() > 0 ? VERSION_WITH_MARKERS : VERSION;
+        byte version = write.partitionCount() > 0
+                ? VERSION_WITH_SPLIT
+                : times != null
+                        ? VERSION_WITH_TIMES
+                        : !write.isInitial() ? VERSION_WITH_MODE : markers.end() > 0 ? VERSION_WITH_MARKERS : VERSION;
         ByteBuffer out = RowBytes.value(
-                version, size(version) + (times == null ? 0 : times.steps().size() * STEP_SIZE));
+                version,
+                size(version) + (times == null ? 0 : TIMES_SIZE + times.steps().size() * STEP_SIZE));
         RowBytes.put(out, partition.id().topic());
         out.putInt(partition.id().number())
                 .putInt(partition.epochBase())
@@ -155,6 +162,9 @@ public final class PartitionRow {
         if (version >= VERSION_WITH_MODE) {
             out.put((byte) write.mode().number()).putLong(write.version()).putLong(write.promotionOffset());
         }
+        if (version >= VERSION_WITH_SPLIT) {
+            out.putInt(write.partitionCount());
+        }
         if (times != null) {
             out.putLong(times.highestDeleted()).put((byte) (times.coversAllDeleted() ? 1 : 0));
             out.putLong(times.empty().from()).putLong(times.empty().to());
@@ -164,10 +174,11 @@ public final class PartitionRow {
         return RowBytes.bytes(out);
     }
 
+    /** Returns the size without the time order. */
     private static int size(byte version) {
         return switch (version) {
-            case VERSION_WITH_TIMES -> SIZE_WITH_TIMES;
-            case VERSION_WITH_MODE -> SIZE_WITH_MODE;
+            case VERSION_WITH_SPLIT -> SIZE_WITH_MODE + 4;
+            case VERSION_WITH_MODE, VERSION_WITH_TIMES -> SIZE_WITH_MODE;
             case VERSION_WITH_MARKERS -> SIZE_WITH_MARKERS;
             case VERSION -> SIZE;
             default -> SIZE_1;
@@ -175,7 +186,7 @@ public final class PartitionRow {
     }
 
     public static Partition decode(int handle, byte[] value) {
-        ByteBuffer in = RowBytes.openUpTo(VERSION_COMPACTED, "partitions", value);
+        ByteBuffer in = RowBytes.openUpTo(VERSION_WITH_SPLIT, "partitions", value);
         if (value[0] != VERSION_COMPACTED) {
             return decodePlain(handle, value, Compacted.getDefaultInstance());
         }
@@ -194,11 +205,15 @@ public final class PartitionRow {
     }
 
     private static Partition decodePlain(int handle, byte[] value, Compacted compacted) {
-        ByteBuffer in = RowBytes.openUpTo(VERSION_WITH_TIMES, "partitions", value);
+        ByteBuffer in = RowBytes.openUpTo(VERSION_WITH_SPLIT, "partitions", value);
+        if (value[0] == VERSION_COMPACTED) {
+            throw RowBytes.corrupt("partitions");
+        }
         boolean hasChecksum = value[0] >= VERSION;
         boolean hasMarkers = value[0] >= VERSION_WITH_MARKERS;
-        boolean hasTimes = value[0] >= VERSION_WITH_TIMES;
-        if (hasTimes ? in.remaining() < SIZE_WITH_TIMES : in.remaining() != size(value[0])) {
+        boolean isSplit = value[0] >= VERSION_WITH_SPLIT;
+        boolean hasTimes = isSplit ? in.remaining() > size(value[0]) : value[0] == VERSION_WITH_TIMES;
+        if (hasTimes ? in.remaining() < size(value[0]) + TIMES_SIZE : in.remaining() != size(value[0])) {
             throw RowBytes.corrupt("partitions");
         }
         UUID topic = RowBytes.uuid(in);
@@ -225,7 +240,7 @@ public final class PartitionRow {
                 hasChecksum ? in.getLong() : RollingChecksum.START,
                 hasChecksum ? in.getLong() : logEnd,
                 hasMarkers ? new MarkerBounds(in.getLong(), in.getLong(), in.getLong()) : MarkerBounds.NONE,
-                value[0] >= VERSION_WITH_MODE ? writeState(in) : WriteState.INITIAL,
+                value[0] >= VERSION_WITH_MODE ? writeState(in, isSplit) : WriteState.INITIAL,
                 hasTimes ? RowBytes.rest(in, "partitions", PartitionRow::times) : null,
                 compacted);
     }
@@ -241,12 +256,12 @@ public final class PartitionRow {
         return new TimeOrder(List.of(steps), highestDeleted, coversAllDeleted, empty);
     }
 
-    private static WriteState writeState(ByteBuffer in) {
+    private static WriteState writeState(ByteBuffer in, boolean isSplit) {
         WriteMode mode = WriteMode.of(in.get());
         if (mode == null) {
             throw RowBytes.corrupt("partitions");
         }
-        return new WriteState(mode, in.getLong(), in.getLong());
+        return new WriteState(mode, in.getLong(), in.getLong(), isSplit ? in.getInt() : 0);
     }
 
     public static byte[] key(int handle) {

@@ -56,7 +56,9 @@ import org.jspecify.annotations.Nullable;
  * retriable, because the batch may have been tagged with an outdated transaction number.
  *
  * <p>The write mode of a partition decides whether clients or a link may append. The caller assigns nothing while a
- * change of mode is in flight, so the applied mode is the one under which a batch will be applied.
+ * change of mode is in flight, so the applied mode is the one under which a batch will be applied. The same holds for a split, after
+ * which a partition refuses the batches that were routed among fewer partitions. Only an applied split refuses: a replica
+ * that has applied it knows all such batches that were stored, so even a former leader tells a duplicate from a refusal.
  */
 public final class Sequencer {
     /**
@@ -159,6 +161,13 @@ public final class Sequencer {
         if (partition.write().mode() != WriteMode.WRITABLE && !(refused instanceof Duplicate)) {
             return Rejected.of(WriteRefusals.forClient(partition.write()));
         }
+        if (isRoutedBeforeSplit(wanted, partition) && !mayBeStored(refused)) {
+            return new Rejected(
+                    ErrorCode.PARTITION_SPLIT,
+                    "the batch was routed among " + wanted.routedAmong() + " partitions, but the topic grows to "
+                            + partition.write().partitionCount()
+                            + "; refresh the metadata, and route its records again");
+        }
         if (refused == null) {
             refused = compareEnd(wanted.expectedEnd(), partition, inFlight == null);
         }
@@ -177,6 +186,17 @@ public final class Sequencer {
         Partition after = partition.after(part);
         partitions.put(partition.handle(), after, entry);
         return new Assigned(part, !after.hasOpenRecords());
+    }
+
+    private static boolean isRoutedBeforeSplit(NewBatch batch, Partition partition) {
+        return batch.routedAmong() != NewBatch.NOT_ROUTED
+                && batch.routedAmong() < partition.write().partitionCount();
+    }
+
+    /** A producer whose state has expired, or has a later epoch, may have stored the batch before. */
+    private static boolean mayBeStored(@Nullable Assignment judged) {
+        return judged instanceof Duplicate
+                || (judged instanceof Rejected why && why.code() != ErrorCode.OUT_OF_ORDER_SEQUENCE);
     }
 
     /** Accepts a batch at the offset of its source. An epoch below that of the previous batch is raised to it. */

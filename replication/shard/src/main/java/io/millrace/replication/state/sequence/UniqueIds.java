@@ -132,7 +132,8 @@ public final class UniqueIds {
         return new Fresh(
                 new NewBatch(batch.partition(), left, batch.expectedEnd(), stored, batch.anyFirstSequence())
                         .measured(batch.timestamps())
-                        .withRequestHash(batch.requestHash()),
+                        .withRequestHash(batch.requestHash())
+                        .routedAmong(batch.routedAmong()),
                 repeated);
     }
 

@@ -38,7 +38,7 @@ final class PartitionEntries {
                 .setMarkersStart(partition.markers().runStart())
                 .setMarkersEnd(partition.markers().end())
                 .setAbortedEnd(partition.markers().abortedEnd());
-        if (!partition.write().isInitial()) {
+        if (partition.write().hasMode()) {
             entry.setWriteState(writeState(rows, partition));
         }
         if (partition.times() != null) {

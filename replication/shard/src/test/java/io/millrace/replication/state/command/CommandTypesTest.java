@@ -147,6 +147,9 @@ class CommandTypesTest {
                     new SetWriteMode(TOPIC, new TreeMap<>(Map.of(5, 6)), WriteMode.MIRROR, 7, true),
                     new WriteModeSet()),
             example(
+                    new ShardCommand.SplitPartitions(TOPIC, List.of(1, 2), 8),
+                    new ShardCommand.PartitionsSplit(List.of(3L, 4L))),
+            example(
                     new MirrorPositions(ID, 2, List.of(new StoredPosition(PARTITION, 3, -1, "m"))),
                     new Copied(List.of(PARTITION))),
             example(

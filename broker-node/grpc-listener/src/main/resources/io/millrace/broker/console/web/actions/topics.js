@@ -107,13 +107,18 @@ export const editSetting = (topic, key) => ({
 export const addPartitions = ({ name, partitionCount }) => ({
   label: 'Add partitions',
   rights: [['alter', 'topic', name]],
-  fields: [{ name: 'partitions', label: 'New total', type: 'number', required: true, value: String(partitionCount + 1) }],
-  async plan({ partitions }) {
-    const request = { name, count: Number(partitions) };
+  fields: [
+    { name: 'partitions', label: 'New total', type: 'number', required: true, value: String(2 * partitionCount) },
+    { name: 'reorder', label: "Allow reordering: a key's new records may be read before its old ones", type: 'checkbox' },
+  ],
+  async plan({ partitions, reorder }) {
+    const allowReordering = Boolean(reorder);
+    const request = { name, count: Number(partitions), allowReordering };
+    const order = allowReordering ? "Every replay may return a key's new records before its old ones." : 'Keys keep their order.';
     await call('Admin.AddPartitions', { ...request, validateOnly: true });
     return {
-      effect: `Adds ${plural(request.count - partitionCount, 'partition')} to ${name}. Keys may map to other partitions afterwards. Partitions cannot be removed.`,
-      command: command('topic alter', [name], { partitions }),
+      effect: `Adds ${plural(request.count - partitionCount, 'partition')} to ${name}. ${order} Partitions cannot be removed.`,
+      command: command('topic alter', [name], { partitions, 'allow-reordering': allowReordering }),
       run: () => call('Admin.AddPartitions', request).then(() => `${name} has ${plural(partitions, 'partition')}.`),
     };
   },

@@ -1,0 +1,85 @@
+package io.millrace.broker.group;
+
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.PositionStanding;
+import io.millrace.replay.Splits;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Decides whether a group has committed the parent of an added partition up to their split. Thread safe. */
+record ParentPositions(GroupPositions everywhere) {
+    /**
+     * Returns the split for which a partition waits; null: none. Pure.
+     *
+     * @param standings of the group, by partition number
+     * @param isEndKnown whether a parent without unread records is complete. Only markers, aborted records or a gap
+     *     are then left before the split
+     */
+    static Splits.@Nullable Split awaited(
+            Topic topic, int partition, Map<Integer, PositionStanding> standings, boolean isEndKnown) {
+        return topic.splits().awaited(partition, split -> {
+            PositionStanding parent = standings.get(split.parent());
+            return parent != null
+                    && parent.fault() == null
+                    && (Math.max(parent.position(), parent.logStart()) >= split.offset()
+                            || (isEndKnown
+                                    && !topic.mode().isMirrored()
+                                    && parent.lag().records() == 0));
+        });
+    }
+
+    static String describe(Splits.Split split) {
+        return "The partition continues keys of partition " + split.parent()
+                + ", and begins when the group has committed offset " + split.offset() + " there.";
+    }
+
+    /** Returns the partitions that must not be claimed yet, with their splits. Blocks, unless none has a parent. */
+    Map<Integer, Splits.Split> waiting(UUID group, Topic topic, List<Integer> numbers, long deadlineNanos) {
+        List<Integer> parents = numbers.stream()
+                .flatMap(number -> topic.splits().before(number).stream())
+                .map(Splits.Split::parent)
+                .distinct()
+                .toList();
+        if (parents.isEmpty()) {
+            return Map.of();
+        }
+        Map<Integer, PositionStanding> standings = read(group, topic, parents, false, deadlineNanos);
+        Map<Integer, Splits.Split> waiting = waiting(topic, numbers, standings, false);
+        // A former leader may lack records before the split, so only a confirmed one can say that none is unread.
+        return waiting.size() == waiting(topic, numbers, standings, true).size()
+                ? waiting
+                : waiting(topic, numbers, read(group, topic, parents, true, deadlineNanos), true);
+    }
+
+    private static Map<Integer, Splits.Split> waiting(
+            Topic topic, List<Integer> numbers, Map<Integer, PositionStanding> standings, boolean isEndKnown) {
+        Map<Integer, Splits.Split> waiting = new HashMap<>();
+        for (int number : numbers) {
+            Splits.Split split = awaited(topic, number, standings, isEndKnown);
+            if (split != null) {
+                waiting.put(number, split);
+            }
+        }
+        return waiting;
+    }
+
+    private Map<Integer, PositionStanding> read(
+            UUID group, Topic topic, List<Integer> parents, boolean isConfirmed, long deadlineNanos) {
+        return everywhere
+                .read(
+                        group,
+                        image -> parents.stream()
+                                .map(parent -> Partitions.shardOf(Partitions.asOf(image, topic), parent))
+                                .collect(Collectors.toSet()),
+                        isConfirmed,
+                        deadlineNanos)
+                .stream()
+                .filter(one -> one.partition().topic().equals(topic.id()))
+                .collect(Collectors.toMap(one -> one.partition().number(), one -> one, (first, second) -> first));
+    }
+}

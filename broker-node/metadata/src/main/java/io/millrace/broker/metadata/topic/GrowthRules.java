@@ -1,0 +1,102 @@
+package io.millrace.broker.metadata.topic;
+
+import io.millrace.broker.metadata.image.CleanupConfig;
+import io.millrace.broker.metadata.image.Placement;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.Bounds;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import io.millrace.replay.Splits;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** Refuses the changes of a topic after which its readers would get wrong results. Pure. */
+public final class GrowthRules {
+    /** What a request for more partitions accepts. */
+    public enum Consent {
+        /** The order of keys must be kept. */
+        NONE,
+        /** The records of a key may be read out of order afterwards. */
+        REORDERING,
+        /**
+         * Kafka's protocol has no confirmation, so these rules never refuse it. Its producers choose partitions
+         * themselves, and may use the old number for minutes, so the order counts as broken.
+         */
+        KAFKA
+    }
+
+    private GrowthRules() {}
+
+    /**
+     * Returns whether the topic must remember that the order of its keys may be broken.
+     *
+     * @param splits whether the cluster's formats have splits
+     * @param isKeyless reads records, so it is asked only if the answer matters
+     * @throws io.millrace.error.FaultException INVALID_REQUEST if the request does not accept the consequences
+     */
+    static boolean check(
+            Topic topic, Topics.Increase wanted, boolean splits, boolean hasRecords, BooleanSupplier isKeyless) {
+        boolean isKafka = wanted.consent() == Consent.KAFKA;
+        if (hasRecords && !isKafka && CleanupConfig.effective(topic.config()).compacts()) {
+            throw invalid(
+                            topic,
+                            "The topic is compacted and has records, so it cannot grow: a key that moves to another partition would keep"
+                                    + " its old value, even after its deletion. " + copyAdvice(topic))
+                    .asException();
+        }
+        boolean keepsOrder = !isKafka && splits && topic.canSplitInto(wanted.count());
+        if (keepsOrder || (hasRecords && isKeyless.getAsBoolean())) {
+            return false;
+        }
+        if (hasRecords && wanted.consent() == Consent.NONE) {
+            throw invalid(
+                            topic,
+                            "Adding partitions would break the order of keys: every replay could return a key's new records before its old"
+                                    + " ones. The cause is that " + cause(topic, wanted.count())
+                                    + " If the order does not matter, or the records have no keys, confirm with"
+                                    + " --allow-reordering (allow_reordering in the API).")
+                    .asException();
+        }
+        return true; // An empty topic can get records until it is split.
+    }
+
+    private static String cause(Topic topic, int count) {
+        int before = topic.partitions().size();
+        if (topic.canSplitInto(count)) {
+            return "the cluster's upgrade is not finalized. Run 'millrace cluster finalize' first.";
+        }
+        return topic.placement() == Placement.CLIENT
+                ? "the topic's producers choose the partitions (placement client). Copy it to a new topic instead."
+                : "keys would move between all partitions (placement modulo). Choose a multiple of " + before
+                        + ", such as " + (count / before + 1) * before + ".";
+    }
+
+    /** Returns why a topic that has grown cannot become compacted; null: no record from before its growth is left. */
+    static @Nullable Fault compactionFault(Topic topic, Map<Integer, Bounds> bounds) {
+        Splits splits = topic.splits();
+        for (Bounds one : bounds.values()) {
+            Splits.Split awaited = splits.awaited(one.partition(), split -> {
+                Bounds parent = bounds.get(split.parent());
+                return parent != null && parent.logStart() >= split.offset();
+            });
+            if (awaited != null || splits.isUnordered(one.partition(), one.logStart())) {
+                return invalid(
+                        topic,
+                        "The topic has records from before partitions were added, so it cannot be compacted: a key that has"
+                                + " moved to another partition would keep its old value, even after its deletion. "
+                                + copyAdvice(topic));
+            }
+        }
+        return null;
+    }
+
+    private static String copyAdvice(Topic topic) {
+        return "Create a new topic, and copy the records: millrace consume " + topic.name()
+                + " --format json | millrace produce NEW-TOPIC --format records";
+    }
+
+    private static Fault invalid(Topic topic, String message) {
+        return Fault.of(ErrorCode.INVALID_REQUEST, topic.resource(), message);
+    }
+}
