@@ -1,16 +1,14 @@
 package io.millrace.cli.resume;
 
-import com.google.common.hash.HashFunction;
-import com.google.common.hash.Hashing;
 import io.millrace.client.Header;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.zip.CRC32;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /** Hashes of records. Bookmark files contain them, so they must be the same in every release. */
 final class Fingerprints {
-    private static final HashFunction HASH = Hashing.farmHashFingerprint64();
-
     private Fingerprints() {}
 
     static long of(byte @Nullable [] key, byte @Nullable [] value, List<Header> headers) {
@@ -21,8 +19,16 @@ final class Fingerprints {
         return print;
     }
 
+    /** Two checksums with different polynomials give 64 bits, and the JVM computes both quickly from its start. */
     private static long with(long print, byte @Nullable [] bytes) {
-        return with(print, bytes == null ? 0 : HASH.hashBytes(bytes).asLong());
+        if (bytes == null) {
+            return with(print, -1);
+        }
+        CRC32 high = new CRC32();
+        CRC32C low = new CRC32C();
+        high.update(bytes);
+        low.update(bytes);
+        return with(with(print, bytes.length), (high.getValue() << 32) | low.getValue());
     }
 
     /** Extends a hash by a number. The order of the numbers matters. */

@@ -1,7 +1,5 @@
 package io.millrace.cli.resume;
 
-import com.google.common.hash.HashCode;
-import com.google.common.hash.Hashing;
 import io.millrace.cli.command.CliException;
 import io.millrace.cli.command.ErrorReport;
 import io.millrace.cli.command.ExitCode;
@@ -53,7 +51,7 @@ public final class ImportBookmark implements Closeable {
         for (Path input : inputs) {
             identity.append('\0').append(input.toAbsolutePath().normalize());
         }
-        HashCode name = Hashing.farmHashFingerprint64().hashString(identity, StandardCharsets.UTF_8);
+        long name = Fingerprints.of(null, identity.toString().getBytes(StandardCharsets.UTF_8), List.of());
         FileChannel lock;
         try {
             lock = FileChannel.open(
@@ -63,8 +61,8 @@ public final class ImportBookmark implements Closeable {
         } catch (IOException e) {
             return temporary(topicId);
         }
-        if (tryLock(lock, name.asInt() & Integer.MAX_VALUE)) {
-            return new ImportBookmark(topicId, folder.resolve(name.toString()), lock);
+        if (tryLock(lock, name & Integer.MAX_VALUE)) {
+            return new ImportBookmark(topicId, folder.resolve(Long.toHexString(name)), lock);
         }
         lock.close();
         return temporary(topicId);
