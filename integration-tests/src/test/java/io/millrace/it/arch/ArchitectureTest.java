@@ -127,6 +127,7 @@ class ArchitectureTest {
             "GroupAdmin",
             "GroupCoordinator",
             "GroupInspector",
+            "GroupResets",
             "History",
             "JointRecords",
             "NativeTransactions",

@@ -3,6 +3,7 @@ package io.millrace.broker.group;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.PositionStanding;
 import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
@@ -35,10 +36,12 @@ record HomeGroups(Partitions partitions) {
 
         @Nullable
         Subscription subscription(Topic topic) {
-            return home.groups().subscriptions(id()).stream()
-                    .filter(one -> one.topic().equals(topic.name()))
-                    .findAny()
-                    .orElse(null);
+            return home.groups().subscription(id(), topic.name());
+        }
+
+        /** Whether the group's members see no offset in a position. Kafka's consumers see only one that a client has chosen. */
+        boolean hidesOffset(PositionStanding position) {
+            return group.kind() == Group.Kind.CLASSIC && !position.isChosen();
         }
 
         String resource() {

@@ -240,12 +240,12 @@ final class PositionsModel {
             return;
         }
         begin(group, false);
-        var selection = new GroupAdmin.Selection(
+        var selection = new GroupSelection(
                 TOPIC, some.stream().map(log -> log.id.number()).toList());
-        GroupAdmin admin = broker.groups.admin();
-        List<GroupAdmin.Reset> plan =
-                admin.reset(Caller.BROKER, group.name, selection, start, value, onlyBack, true, broker.deadline);
-        assertThat(admin.reset(Caller.BROKER, group.name, selection, start, value, onlyBack, false, broker.deadline))
+        GroupResets resets = broker.groups.resets();
+        List<GroupResets.Reset> plan =
+                resets.reset(Caller.BROKER, group.name, selection, start, value, onlyBack, true, broker.deadline);
+        assertThat(resets.reset(Caller.BROKER, group.name, selection, start, value, onlyBack, false, broker.deadline))
                 .map(one -> one.standing().position())
                 .isEqualTo(plan.stream().map(one -> one.standing().position()).toList());
         assertThat(plan).hasSameSizeAs(some).allMatch(one -> one.standing().fault() == null);

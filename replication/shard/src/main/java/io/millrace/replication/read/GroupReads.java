@@ -84,6 +84,14 @@ public record GroupReads(Source source, QueueReads.Source partitions, LogStarts 
         return list(rows -> SubscriptionRow.all(home(rows, group), group));
     }
 
+    /** As {@link #subscriptions}, for one topic; null: the group has none to it. */
+    public @Nullable Subscription subscription(UUID group, String topic) {
+        return subscriptions(group).stream()
+                .filter(one -> one.topic().equals(topic))
+                .findAny()
+                .orElse(null);
+    }
+
     /** Returns the position of a group; null: it has none on the partition. Faults: UNKNOWN_PARTITION. */
     public @Nullable Position position(PartitionId partition, UUID group) {
         return partitions.read(partition, (rows, handle) -> PositionRow.get(rows, handle, group));

@@ -11,10 +11,11 @@ import io.millrace.broker.core.Core;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.group.Explainer;
 import io.millrace.broker.group.Explanation;
-import io.millrace.broker.group.GroupAdmin;
 import io.millrace.broker.group.GroupCore;
 import io.millrace.broker.group.GroupInspector;
 import io.millrace.broker.group.GroupPartition;
+import io.millrace.broker.group.GroupResets;
+import io.millrace.broker.group.GroupSelection;
 import io.millrace.broker.group.GroupSummary;
 import io.millrace.broker.group.state.GroupView;
 import io.millrace.broker.group.state.GroupView.MemberView;
@@ -340,14 +341,14 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
     }
 
     private ResetGroupResponse reset(ResetGroupRequest request) {
-        List<GroupAdmin.Reset> results =
+        List<GroupResets.Reset> results =
                 request.getOffsetsCount() > 0 ? resetToOffsets(request) : resetToPoint(request);
         return ResetGroupResponse.newBuilder()
                 .addAllResults(results.stream().map(this::result).toList())
                 .build();
     }
 
-    private List<GroupAdmin.Reset> resetToOffsets(ResetGroupRequest request) {
+    private List<GroupResets.Reset> resetToOffsets(ResetGroupRequest request) {
         if (request.getTopic().isEmpty()
                 || request.getPartitionsCount() > 0
                 || request.getToCase() != ResetGroupRequest.ToCase.TO_NOT_SET) {
@@ -355,7 +356,7 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
                     GroupName.resource(request.getGroup()),
                     "A reset to offsets requires a topic, and cannot be combined with partitions, point or back_millis.");
         }
-        return groups.admin()
+        return groups.resets()
                 .resetToOffsets(
                         Callers.current(),
                         request.getGroup(),
@@ -365,7 +366,7 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
                         deadlines.ofCall());
     }
 
-    private List<GroupAdmin.Reset> resetToPoint(ResetGroupRequest request) {
+    private List<GroupResets.Reset> resetToPoint(ResetGroupRequest request) {
         Start start;
         long value;
         switch (request.getToCase()) {
@@ -382,11 +383,11 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
                         GroupName.resource(request.getGroup()),
                         "The request must specify a target position: set point, back_millis or offsets.");
         }
-        return groups.admin()
+        return groups.resets()
                 .reset(
                         Callers.current(),
                         request.getGroup(),
-                        new GroupAdmin.Selection(request.getTopic(), request.getPartitionsList()),
+                        new GroupSelection(request.getTopic(), request.getPartitionsList()),
                         start,
                         value,
                         request.hasBackMillis(),
@@ -394,7 +395,7 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
                         deadlines.ofCall());
     }
 
-    private ResetResult result(GroupAdmin.Reset reset) {
+    private ResetResult result(GroupResets.Reset reset) {
         PositionStanding standing = reset.standing();
         ResetResult.Builder out = ResetResult.newBuilder()
                 .setTopic(reset.topic())
@@ -433,7 +434,7 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
 
     private int pause(String group, String topic, List<Integer> numbers, boolean paused) {
         return groups.admin()
-                .pause(Callers.current(), group, new GroupAdmin.Selection(topic, numbers), paused, deadlines.ofCall());
+                .pause(Callers.current(), group, new GroupSelection(topic, numbers), paused, deadlines.ofCall());
     }
 
     @Override
