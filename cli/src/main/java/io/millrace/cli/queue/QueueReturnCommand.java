@@ -30,7 +30,7 @@ final class QueueReturnCommand extends DeadMessageCommand {
     @Option(
             names = {"-y", "--yes"},
             description =
-                    "Do not prompt if other readers of a topic would get the messages again, or if a full queue would lose messages. Required for that if there is no terminal.")
+                    "Do not ask if other readers of a topic would get the messages again, or if a full queue would lose messages. Without a terminal, these cases need this option.")
     private boolean yes;
 
     @Override

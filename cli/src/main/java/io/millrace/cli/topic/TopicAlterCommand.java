@@ -86,7 +86,7 @@ final class TopicAlterCommand extends ClientCommand {
     @Option(
             names = {"-y", "--yes"},
             description =
-                    "Do not prompt before a change that may delete existing records. Required for that if there is no terminal.")
+                    "Do not ask before a change that may delete existing records. Without a terminal, such a change needs this option.")
     private boolean yes;
 
     @Override

@@ -36,6 +36,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -219,19 +220,38 @@ public record GroupInspector(
     }
 
     /**
-     * Returns all partitions of the topics that a group reads, in their order.
+     * Returns all partitions of the topics that a group reads, sorted by topic and number.
      *
      * @param isStrict whether to fail if a topic may be missing, because none of its leaders has answered
      */
     List<PartitionId> partitionsOf(HomeGroup known, boolean isStrict, long deadlineNanos) {
         PositionSurvey.Found found = positions.survey(List.of(known.id())).next(deadlineNanos);
-        List<PartitionId> all = Lists.transform(
-                partitions(known, members(known, deadlineNanos).view(), found, deadlineNanos),
-                one -> one.standing().partition());
+        List<Topic> topics =
+                Lists.transform(topicsOf(known, members(known, deadlineNanos).view(), found), TopicPositions::topic);
         if (isStrict) {
-            found.requireAllTopics(known.name().namespace(), Set.copyOf(Lists.transform(all, PartitionId::topic)));
+            found.requireAllTopics(known.name().namespace(), Set.copyOf(Lists.transform(topics, Topic::id)));
         }
-        return all;
+        return topics.stream()
+                .sorted(Comparator.comparing(Topic::name))
+                .flatMap(topic -> IntStream.range(0, topic.partitions().size())
+                        .mapToObj(number -> new PartitionId(topic.id(), number)))
+                .toList();
+    }
+
+    /** Returns the topics on which a group has a position, a subscription or an assignment. */
+    private static List<TopicPositions> topicsOf(
+            HomeGroup known, @Nullable GroupView view, PositionSurvey.Found found) {
+        Set<UUID> assigned = view == null
+                ? Set.of()
+                : view.partitions().stream()
+                        .map(seat -> seat.partition().topic())
+                        .collect(Collectors.toSet());
+        List<TopicPositions> topics = TopicPositions.of(known, found.image(), found.standings(), assigned);
+        if (topics.isEmpty() && !found.silent().isEmpty()) {
+            // An empty result would mean that the group has no positions and no lag.
+            throw found.silent().values().iterator().next().asException();
+        }
+        return topics;
     }
 
     private List<GroupPartition> partitions(
@@ -240,16 +260,14 @@ public record GroupInspector(
         if (view != null) {
             view.partitions().forEach(seat -> seats.put(seat.partition(), seat));
         }
-        Set<UUID> assigned = seats.keySet().stream().map(PartitionId::topic).collect(Collectors.toSet());
-        boolean isKafka = known.group().kind() == Group.Kind.CLASSIC;
         Set<PartitionId> paused = paused(known);
         List<GroupPartition> all = new ArrayList<>();
-        for (PositionStanding one : standings(known, found, assigned, deadlineNanos)) {
+        for (PositionStanding one : standings(known, view, found, deadlineNanos)) {
             Topic topic =
                     Objects.requireNonNull(found.image().topic(one.partition().topic()));
             all.add(new GroupPartition(
                     topic.name(),
-                    isKafka && !one.isChosen() ? one.withoutOffset() : one,
+                    known.hidesOffset(one) ? one.withoutOffset() : one,
                     seats.get(one.partition()),
                     paused.contains(one.partition())));
         }
@@ -263,10 +281,10 @@ public record GroupInspector(
      * does not answer, its partitions have the fault.
      */
     private List<PositionStanding> standings(
-            HomeGroup known, PositionSurvey.Found found, Set<UUID> assigned, long deadlineNanos) {
+            HomeGroup known, @Nullable GroupView view, PositionSurvey.Found found, long deadlineNanos) {
         List<PositionStanding> standings = new ArrayList<>();
         List<PositionOrder> missing = new ArrayList<>();
-        for (TopicPositions topic : TopicPositions.of(known, found.image(), found.standings(), assigned)) {
+        for (TopicPositions topic : topicsOf(known, view, found)) {
             standings.addAll(topic.known());
             for (PositionOrder order : topic.completing(PositionOrder.Kind.PLAN_OPEN)) {
                 Fault fault = found.fault(order.partition());
@@ -280,10 +298,6 @@ public record GroupInspector(
         if (!missing.isEmpty()) {
             completion.lacksPositions(known.name());
             standings.addAll(positions.carryOut(known.id(), missing, deadlineNanos));
-        }
-        if (standings.isEmpty() && !found.silent().isEmpty()) {
-            // An empty result would mean that the group has no positions and no lag.
-            throw found.silent().values().iterator().next().asException();
         }
         return standings;
     }
