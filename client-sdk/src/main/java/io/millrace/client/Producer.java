@@ -26,7 +26,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>{@link #send} copies the record into a batch and returns, so the caller can reuse its arrays. There is no linger
  * time: a batch is sent immediately while few requests are in flight, and otherwise grows until a response arrives. The
- * records of a partition are stored in send order. Retries preserve that order and never create duplicates. An
+ * records of a partition are stored in send order. If the topic grows, unsent records move to the new partitions of their
+ * keys, and each key keeps its order. Retries preserve that order and never create duplicates. An
  * acknowledged record has been fsynced on a majority of replicas.
  *
  * <p>While brokers are unreachable, records stay in the buffer and fail after {@link ProducerConfig#deliveryTimeout()}.

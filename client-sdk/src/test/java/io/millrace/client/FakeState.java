@@ -71,6 +71,14 @@ final class FakeState {
         topics.put(name, new FakeTopic(partitions, placement, number, brokers.size()));
     }
 
+    void addPartitions(String name, int count) {
+        synchronized (lock) {
+            for (int i = 0; i < count; i++) {
+                addPartition(name);
+            }
+        }
+    }
+
     void addPartition(String name) {
         synchronized (lock) {
             FakeTopic topic = find(name);

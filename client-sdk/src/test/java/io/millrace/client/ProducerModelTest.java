@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -96,6 +97,8 @@ class ProducerModelTest {
 
         /** Whether a send that was checked has an unknown outcome. */
         private boolean hadUnknown;
+        /** Whether keys have moved between existing partitions, where their unsent records follow later ones of other keys. */
+        private boolean hasMixedKeys;
 
         Run(FakeCluster cluster, SplittableRandom random, Path tokenFile) throws IOException {
             this.cluster = cluster;
@@ -131,11 +134,18 @@ class ProducerModelTest {
                 case 11 -> cluster.swap(random.nextInt(4) == 0);
                 case 12 -> expireToken(link);
                 case 13, 14 -> renewToken();
-                case 15 -> cluster.state.addPartition("t");
+                case 15 -> grow();
                 case 16 -> flushWhileInterrupted();
                 case 17, 18, 19, 20, 21 -> LockSupport.parkNanos(random.nextInt(5_000_000));
                 default -> IntStream.range(0, random.nextInt(1, 40)).forEach(any -> send());
             }
+        }
+
+        private void grow() {
+            int before = cluster.partitions();
+            int added = before <= 4 && random.nextBoolean() ? before : 1;
+            hasMixedKeys |= added != before;
+            cluster.state.addPartitions("t", added);
         }
 
         private void expireToken(FakeLink link) {
@@ -217,14 +227,17 @@ class ProducerModelTest {
                             .count());
             Map<Integer, String> places = new HashMap<>();
             for (int partition = 0; partition < cluster.partitions(); partition++) {
-                int last = -1;
+                Map<String, Integer> last = new HashMap<>();
                 for (LogRecord record : cluster.records(partition)) {
                     int number = ByteBuffer.wrap(requireNonNull(record.value())).getInt();
-                    assertThat(number).as("order in partition %d", partition).isGreaterThan(last);
+                    String sequence = hasMixedKeys ? Arrays.toString(record.key()) : "all records";
+                    assertThat(number)
+                            .as("order of %s in partition %d", sequence, partition)
+                            .isGreaterThan(last.getOrDefault(sequence, -1));
                     assertThat(places.put(number, partition + "/" + record.offset()))
                             .as("another copy")
                             .isNull();
-                    last = number;
+                    last.put(sequence, number);
                 }
             }
             for (int number = 0; number < sends.size(); number++) {

@@ -444,7 +444,9 @@ class FormatsTest {
                 .containsExactlyInAnyOrderElementsOf(Arrays.stream(ShardCommand.class.getPermittedSubclasses())
                         // Each family of commands has its own golden file. That of transactions has the barrier.
                         .filter(each -> !each.isInterface() && each != ShardCommand.ReadBarrier.class)
-                        .filter(each -> each != ShardCommand.RestoreRows.class) // in forwarded-commands.txt
+                        // These are in forwarded-commands.txt.
+                        .filter(each ->
+                                each != ShardCommand.RestoreRows.class && each != ShardCommand.SplitPartitions.class)
                         .map(each -> (Class<?>) each)
                         .toList());
     }
@@ -472,8 +474,8 @@ class FormatsTest {
         refuses(2, OwnershipRow.encode(OWNED), value -> OwnershipRow.decode(OWNED.partition(), value));
         refuses(2, InstanceRow.encode(INSTANCE), value -> InstanceRow.decode("host-1", value));
         refuses(2, SubscriptionRow.encode(EARLY), value -> SubscriptionRow.decode("later", value));
-        refuses(7, PartitionRow.encode(PARTITION), value -> PartitionRow.decode(1, value));
-        refuses(7, PartitionRow.encode(PARTITION.with(COMPACTED)), value -> PartitionRow.decode(1, value));
+        refuses(8, PartitionRow.encode(PARTITION), value -> PartitionRow.decode(1, value));
+        refuses(8, PartitionRow.encode(PARTITION.with(COMPACTED)), value -> PartitionRow.decode(1, value));
         refuses(3, PositionRow.encode(POSITION.with(HORIZON)), PositionRow::decode);
         refuses(2, CleaningRow.encode(CLEANED), CleaningRow::decode);
         refuses(3, PositionRow.encode(POSITION), PositionRow::decode);
