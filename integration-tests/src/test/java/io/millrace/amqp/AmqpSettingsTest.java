@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.client.ClientConfig;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
@@ -22,8 +23,9 @@ final class AmqpSettingsTest {
     @Test
     void clientsAndNewQueuesFollowTheSettings(@TempDir Path directory) throws Exception {
         String[] settings = {"amqp.heartbeat=6500ms", "amqp.keep-done-time=2h", "amqp.keep-done-bytes=1MiB"};
-        try (AmqpBroker broker = AmqpBroker.start(directory, settings);
-                Connection connection = withoutOwnHeartbeat(broker.clients()).newConnection();
+        try (TestBroker broker = TestBroker.startWithAmqp(directory, settings);
+                Connection connection =
+                        withoutOwnHeartbeat(broker.amqpClients()).newConnection();
                 MillraceClient client = Millrace.connect(ClientConfig.builder()
                         .bootstrap("127.0.0.1:" + broker.grpcPort())
                         .build())) {
@@ -65,8 +67,8 @@ final class AmqpSettingsTest {
     }
 
     private static String product(Path data, String... settings) throws Exception {
-        try (AmqpBroker broker = AmqpBroker.start(data, settings);
-                Connection connection = broker.clients().newConnection()) {
+        try (TestBroker broker = TestBroker.startWithAmqp(data, settings);
+                Connection connection = broker.amqpClients().newConnection()) {
             return String.valueOf(connection.getServerProperties().get("product"));
         }
     }

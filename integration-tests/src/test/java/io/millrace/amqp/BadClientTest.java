@@ -29,7 +29,7 @@ final class BadClientTest extends BrokerFixture {
 
     @BeforeEach
     void connect() throws IOException {
-        socket = new Socket(InetAddress.getLoopbackAddress(), broker.port());
+        socket = new Socket(InetAddress.getLoopbackAddress(), broker.amqpPort());
         socket.setSoTimeout(30_000);
         out = new DataOutputStream(socket.getOutputStream());
     }
@@ -37,7 +37,7 @@ final class BadClientTest extends BrokerFixture {
     @AfterEach
     void theBrokerServesOthers() throws Exception {
         socket.close();
-        try (Connection other = broker.clients().newConnection()) {
+        try (Connection other = broker.amqpClients().newConnection()) {
             Channel served = other.createChannel();
             served.queueDeclare("others", true, false, false, null);
             served.basicPublish("", "others", null, "x".getBytes(UTF_8));

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
  * classes of one process run one after the other.
  */
 abstract class BrokerFixture {
-    static AmqpBroker broker;
+    static TestBroker broker;
 
     Connection connection;
     Channel channel;
@@ -31,12 +31,12 @@ abstract class BrokerFixture {
 
     @BeforeAll
     static void borrow(@Shared TestBroker shared) {
-        broker = new AmqpBroker(shared);
+        broker = shared;
     }
 
     @BeforeEach
     final void openConnection() throws Exception {
-        connection = broker.clients().newConnection();
+        connection = broker.amqpClients().newConnection();
         channel = newChannel();
     }
 

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.rabbitmq.client.AuthenticationFailureException;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.testing.FullStage;
 import io.millrace.tls.Identity;
 import java.io.IOException;
@@ -26,11 +27,11 @@ final class CertificateLoginTest {
     @TempDir
     static Path directory;
 
-    private static SecuredAmqp secured;
+    private static SecuredBroker secured;
 
     @BeforeAll
     static void start() throws Exception {
-        secured = new SecuredAmqp(directory);
+        secured = SecuredBroker.startWithAmqp(directory);
         secured.user("ann", true);
         secured.certifiedUser("operations", true);
         secured.certifiedUser("billing", false);
@@ -44,7 +45,7 @@ final class CertificateLoginTest {
     @Test
     void theCommonNameIsTheUser() throws Exception {
         Identity operations = secured.certificates.user("operations", Instant.now());
-        try (Connection connection = secured.clients(operations).newConnection();
+        try (Connection connection = secured.amqpClients(operations).newConnection();
                 Channel channel = connection.createChannel()) {
             channel.queueDeclare("invoices", true, false, false, null);
             channel.confirmSelect();
@@ -55,7 +56,7 @@ final class CertificateLoginTest {
                     .isEqualTo("hello");
         }
         Identity billing = secured.certificates.user("billing", Instant.now());
-        try (Connection connection = secured.clients(billing).newConnection()) {
+        try (Connection connection = secured.amqpClients(billing).newConnection()) {
             Channel channel = connection.createChannel();
             assertThatThrownBy(() -> channel.basicGet("invoices", true))
                     .rootCause()
@@ -67,17 +68,17 @@ final class CertificateLoginTest {
     void refusesBorrowedNamesAndExpiredCertificates() throws Exception {
         for (String name : new String[] {"ann", "unknown"}) {
             Identity borrowed = secured.certificates.user(name, Instant.now());
-            assertThatThrownBy(() -> secured.clients(borrowed).newConnection())
+            assertThatThrownBy(() -> secured.amqpClients(borrowed).newConnection())
                     .isInstanceOf(AuthenticationFailureException.class)
                     .hasMessageContaining("Login was refused using authentication mechanism EXTERNAL");
         }
         Identity expired = secured.certificates.user("operations", Instant.now().minus(Duration.ofDays(2)));
-        assertThatThrownBy(() -> secured.clients(expired).newConnection()).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> secured.amqpClients(expired).newConnection()).isInstanceOf(IOException.class);
     }
 
     @Test
     void offersTheMechanismOnlyWithACertificate() {
-        assertThatThrownBy(() -> secured.clients(null).newConnection())
+        assertThatThrownBy(() -> secured.amqpClients(null).newConnection())
                 .hasMessageContaining("server offered [PLAIN AMQPLAIN]");
     }
 
@@ -87,7 +88,7 @@ final class CertificateLoginTest {
         Identity old = secured.certificates.user("sales", Instant.now());
         Identity next = secured.certificates.user("sales", Instant.now().plusSeconds(2));
         CountDownLatch ended = new CountDownLatch(1);
-        Connection connection = secured.clients(old).newConnection();
+        Connection connection = secured.amqpClients(old).newConnection();
         connection.addShutdownListener(cause -> ended.countDown());
         secured.access()
                 .revokeCertificates("sales", next.certificate().getNotBefore().toInstant());
@@ -96,8 +97,8 @@ final class CertificateLoginTest {
         System.out.println("certificate revocation: an AMQP connection ended after "
                 + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - revoked) + " ms");
         connection.abort();
-        assertThatThrownBy(() -> secured.clients(old).newConnection())
+        assertThatThrownBy(() -> secured.amqpClients(old).newConnection())
                 .isInstanceOf(AuthenticationFailureException.class);
-        secured.clients(next).newConnection().close();
+        secured.amqpClients(next).newConnection().close();
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.client.QueueInspector;
 import io.millrace.client.QueueLimits;
 import io.millrace.client.QueueSettings;
@@ -23,13 +24,13 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(240)
 @FullStage
 final class ChargedCopiesTest {
-    private AmqpBroker broker;
+    private TestBroker broker;
     private DeadLetterFixture rig;
 
     @BeforeEach
     void start(@TempDir Path directory) throws Exception {
-        broker = AmqpBroker.start(directory, "storage.shards=1");
-        rig = new DeadLetterFixture(broker.broker(), "work");
+        broker = TestBroker.startWithAmqp(directory, "storage.shards=1");
+        rig = new DeadLetterFixture(broker, "work");
         rig.bindTarget();
         rig.declare(false, false, Map.of());
     }
@@ -122,8 +123,7 @@ final class ChargedCopiesTest {
         rig.channel.basicPublish("amq.fanout", "", null, new byte[2_000]);
         rig.channel.waitForConfirmsOrDie();
         // One copy takes 2 s of the rate, and all take two minutes.
-        assertThat(broker.broker()
-                        .broker
+        assertThat(broker.broker
                         .core()
                         .admission()
                         .tenant(Caller.BROKER)

@@ -10,6 +10,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.Delivery;
 import io.millrace.broker.PreferredLeaders;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
@@ -44,7 +45,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class ClusterConsumersTest extends DeliveryCases {
     private static final int BROKERS = 3;
     private static final int LEADER = 3;
-    private static final List<AmqpBroker> brokers = new ArrayList<>();
+    private static final List<TestBroker> brokers = new ArrayList<>();
     private static final List<Connection> connections = new ArrayList<>();
     private static TestCluster cluster;
 
@@ -53,11 +54,11 @@ final class ClusterConsumersTest extends DeliveryCases {
         cluster = TestCluster.start(
                 directory,
                 BROKERS,
-                AmqpBroker.withListener("limits.bytes-in-flight=8MiB", "storage.segment-bytes=32MiB", "stop.grace=5s"));
+                TestBroker.withAmqp("limits.bytes-in-flight=8MiB", "storage.segment-bytes=32MiB", "stop.grace=5s"));
         for (int id : cluster.ids()) {
-            AmqpBroker broker = new AmqpBroker(cluster.broker(id));
+            TestBroker broker = cluster.broker(id);
             brokers.add(broker);
-            connections.add(broker.clients().newConnection());
+            connections.add(broker.amqpClients().newConnection());
         }
     }
 
@@ -79,12 +80,12 @@ final class ClusterConsumersTest extends DeliveryCases {
     }
 
     @Override
-    AmqpBroker broker() {
+    TestBroker broker() {
         return brokers.get(0);
     }
 
     @Override
-    AmqpBroker otherBroker() {
+    TestBroker otherBroker() {
         return brokers.get(1);
     }
 
@@ -172,7 +173,7 @@ final class ClusterConsumersTest extends DeliveryCases {
         declareEverywhere(name, false);
         List<Channel> channels = new ArrayList<>();
         for (int i = 0; i < BROKERS; i++) {
-            ConnectionFactory clients = brokers.get((broker + i) % BROKERS).clients();
+            ConnectionFactory clients = brokers.get((broker + i) % BROKERS).amqpClients();
             clients.setVirtualHost(name);
             Connection connection = clients.newConnection();
             connections.add(connection);
@@ -207,7 +208,7 @@ final class ClusterConsumersTest extends DeliveryCases {
             publisher.basicPublish("", queue, null, new byte[1]);
         }
         publisher.waitForConfirmsOrDie();
-        try (Connection hoarder = brokers.get(broker).clients().newConnection()) {
+        try (Connection hoarder = brokers.get(broker).amqpClients().newConnection()) {
             Channel consumer = hoarder.createChannel();
             AtomicLong lastTag = new AtomicLong();
             consumer.basicConsume(
@@ -255,7 +256,7 @@ final class ClusterConsumersTest extends DeliveryCases {
         cluster.stop(1);
         long ready = at(1).messageCount(queue);
         cluster.start(1);
-        brokers.set(0, new AmqpBroker(cluster.broker(1)));
+        brokers.set(0, cluster.broker(1));
         cluster.awaitReady();
         assertThat(ready).isEqualTo(4_000);
     }

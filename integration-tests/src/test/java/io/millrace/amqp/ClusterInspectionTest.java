@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.broker.fixture.Shared;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.client.ClientConfig;
 import io.millrace.client.Millrace;
@@ -27,8 +28,8 @@ final class ClusterInspectionTest extends InspectionCases {
     }
 
     @Override
-    AmqpBroker broker(int index) {
-        return new AmqpBroker(cluster.broker(cluster.ids().get(index)));
+    TestBroker broker(int index) {
+        return cluster.broker(cluster.ids().get(index));
     }
 
     /** A follower learns of a commit after the producer does. */

@@ -47,7 +47,7 @@ final class ClusterPublishTest {
     }
 
     private Channel at(int broker) throws IOException, TimeoutException {
-        Connection connection = new AmqpBroker(cluster.broker(broker)).clients().newConnection();
+        Connection connection = cluster.broker(broker).amqpClients().newConnection();
         connections.add(connection);
         return connection.createChannel();
     }

@@ -83,7 +83,7 @@ final class ConsumerLifeTest extends BrokerFixture {
         channel.basicQos(1);
         channel.basicConsume("deleted", false, (tag, delivery) -> deliveries.add(delivery), cancelled::complete);
 
-        try (Connection other = broker.clients().newConnection()) {
+        try (Connection other = broker.amqpClients().newConnection()) {
             Channel deleting = other.createChannel();
             for (int done = 0; !cancelled.isDone() || !deliveries.isEmpty(); done++) {
                 if (done == 50) {
@@ -109,7 +109,7 @@ final class ConsumerLifeTest extends BrokerFixture {
         int count = 1_000;
         channel.queueDeclare("unwritten", true, false, false, null);
         publish("unwritten", count, 16 << 10);
-        try (RawClient blocked = new RawClient(broker.port(), 0)) {
+        try (RawClient blocked = new RawClient(broker.amqpPort(), 0)) {
             blocked.consume("unwritten", true);
             blocked.skipTo(AMQP.Basic.Deliver.class); // The count is also steady before the first delivery.
             awaitSteady("unwritten", Duration.ofSeconds(1));

@@ -34,7 +34,7 @@ final class DeadLetterFixture implements AutoCloseable {
     final String dead;
 
     DeadLetterFixture(TestBroker broker, String queue) throws Exception {
-        this.connection = new AmqpBroker(broker).clients().newConnection();
+        this.connection = broker.amqpClients().newConnection();
         this.channel = connection.createChannel();
         this.client = Millrace.connect("127.0.0.1:" + broker.port("grpc"));
         this.queue = queue;

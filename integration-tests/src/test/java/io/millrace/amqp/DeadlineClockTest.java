@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.testing.FullStage;
 import io.millrace.time.Time;
 import java.io.IOException;
@@ -54,8 +55,8 @@ final class DeadlineClockTest {
 
     @Test
     void settingTheClockNeitherExpiresNorDelaysMessages(@TempDir Path directory) throws Exception {
-        try (AmqpBroker broker = AmqpBroker.start(directory, time);
-                Connection connection = broker.clients().newConnection()) {
+        try (TestBroker broker = TestBroker.startWithAmqp(directory, time);
+                Connection connection = broker.amqpClients().newConnection()) {
             Channel channel = connection.createChannel();
             declare(channel, "long", Duration.ofMinutes(30));
             declare(channel, "short", Duration.ofMillis(200));
@@ -74,30 +75,30 @@ final class DeadlineClockTest {
     @Test
     void aRestartDoesNotRenewAMessageWithATimestampInTheFuture(@TempDir Path directory) throws Exception {
         clockError = Duration.ofHours(-1); // the listener takes timestamps from the system's clock
-        try (AmqpBroker broker = AmqpBroker.start(directory, time);
-                Connection connection = broker.clients().newConnection()) {
+        try (TestBroker broker = TestBroker.startWithAmqp(directory, time);
+                Connection connection = broker.amqpClients().newConnection()) {
             Channel channel = connection.createChannel();
             declare(channel, "old", Duration.ofMinutes(5));
             publish(channel, "old");
         }
         clockError = clockError.plusMinutes(6);
-        try (AmqpBroker broker = AmqpBroker.start(directory, time);
-                Connection connection = broker.clients().newConnection()) {
+        try (TestBroker broker = TestBroker.startWithAmqp(directory, time);
+                Connection connection = broker.amqpClients().newConnection()) {
             awaitMessage(connection.createChannel(), "old-expired");
         }
     }
 
     @Test
     void anOutageCountsAtOnce(@TempDir Path directory) throws Exception {
-        try (AmqpBroker broker = AmqpBroker.start(directory, time);
-                Connection connection = broker.clients().newConnection()) {
+        try (TestBroker broker = TestBroker.startWithAmqp(directory, time);
+                Connection connection = broker.amqpClients().newConnection()) {
             Channel channel = connection.createChannel();
             declare(channel, "old", Duration.ofMinutes(5));
             publish(channel, "old");
         }
         clockError = Duration.ofMinutes(6);
-        try (AmqpBroker broker = AmqpBroker.start(directory, time);
-                Connection connection = broker.clients().newConnection()) {
+        try (TestBroker broker = TestBroker.startWithAmqp(directory, time);
+                Connection connection = broker.amqpClients().newConnection()) {
             Channel channel = connection.createChannel();
             assertThat(channel.basicGet("old", true)).isNull();
             awaitMessage(channel, "old-expired");

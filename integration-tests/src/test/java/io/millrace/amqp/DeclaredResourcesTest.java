@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.broker.config.ConfigException;
+import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.broker.metadata.image.Topic;
@@ -136,7 +137,7 @@ class DeclaredResourcesTest {
 
     @Test
     void aSecuredBrokerNeedsNoUserButAnImportNeedsPermissions() throws IOException {
-        try (SecuredAmqp secured = new SecuredAmqp(directory, setting(FILE, StandardCharsets.UTF_8));
+        try (SecuredBroker secured = SecuredBroker.startWithAmqp(directory, setting(FILE, StandardCharsets.UTF_8));
                 MillraceClient eve = secured.connect("", secured.user("eve"))) {
             assertDeclared(secured.admin());
             assertThat(eve.definitions()

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -54,8 +55,8 @@ final class DelayLevelsTest {
 
     @Test
     void aTaskComesAfterTheSumOfItsLevels() throws Exception {
-        try (AmqpBroker broker = AmqpBroker.start(directory);
-                Connection connection = broker.clients().newConnection()) {
+        try (TestBroker broker = TestBroker.startWithAmqp(directory);
+                Connection connection = broker.amqpClients().newConnection()) {
             Channel channel = connection.createChannel();
             declare(channel);
             channel.queueDeclare("tasks", true, false, false, Map.of("x-queue-type", "quorum"));

@@ -10,6 +10,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.GetResponse;
+import io.millrace.broker.fixture.TestBroker;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,10 +35,10 @@ abstract class DeliveryCases {
     private Channel publisher;
 
     /** Returns the broker of the consumers. */
-    abstract AmqpBroker broker();
+    abstract TestBroker broker();
 
     /** Returns the broker of the publisher, and of competing consumers. */
-    abstract AmqpBroker otherBroker();
+    abstract TestBroker otherBroker();
 
     /** Whether the cases can use a new queue. A client cannot choose the leader of its queue. */
     boolean hasWantedLeader(String queue) {
@@ -46,8 +47,8 @@ abstract class DeliveryCases {
 
     @BeforeEach
     final void connect() throws Exception {
-        connection = broker().clients().newConnection();
-        otherConnection = otherBroker().clients().newConnection();
+        connection = broker().amqpClients().newConnection();
+        otherConnection = otherBroker().amqpClients().newConnection();
         publisher = otherConnection.createChannel();
         publisher.confirmSelect();
     }
@@ -279,7 +280,7 @@ abstract class DeliveryCases {
     final void pipelinedMethodsOfAChannelRunInOrder() throws Exception {
         String queue = queueOf(0);
         AMQP.Basic.Get get = new AMQP.Basic.Get.Builder().queue(queue).build();
-        try (RawClient client = new RawClient(broker().port(), 0)) {
+        try (RawClient client = new RawClient(broker().amqpPort(), 0)) {
             client.send(get);
             client.publish(queue, 10);
             client.send(get);
@@ -294,7 +295,7 @@ abstract class DeliveryCases {
     final void aGetDoesNotHoldOtherChannels() throws Exception {
         String queue = queueOf(2);
         AMQP.Basic.Get get = new AMQP.Basic.Get.Builder().queue(queue).build();
-        try (RawClient client = new RawClient(broker().port(), 0)) {
+        try (RawClient client = new RawClient(broker().amqpPort(), 0)) {
             client.sendTogether(get, new AMQP.Channel.Open.Builder().build());
             assertThat(client.nextMethod()).isInstanceOf(AMQP.Channel.OpenOk.class);
             assertThat(client.nextMethod()).isInstanceOf(AMQP.Basic.GetOk.class);

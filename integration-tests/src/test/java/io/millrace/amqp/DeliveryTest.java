@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,11 +18,11 @@ import org.junit.jupiter.api.io.TempDir;
 /** Deliveries on a standalone broker. */
 @FullStage
 final class DeliveryTest extends DeliveryCases {
-    private static AmqpBroker broker;
+    private static TestBroker broker;
 
     @BeforeAll
     static void start(@TempDir Path directory) {
-        broker = AmqpBroker.start(directory);
+        broker = TestBroker.startWithAmqp(directory);
     }
 
     @AfterAll
@@ -30,12 +31,12 @@ final class DeliveryTest extends DeliveryCases {
     }
 
     @Override
-    AmqpBroker broker() {
+    TestBroker broker() {
         return broker;
     }
 
     @Override
-    AmqpBroker otherBroker() {
+    TestBroker otherBroker() {
         return broker;
     }
 
@@ -54,8 +55,8 @@ final class DeliveryTest extends DeliveryCases {
 
     @Test
     void theConsumerTimeoutClosesOnlyAChannelWithAnOldMessage(@TempDir Path directory) throws Exception {
-        try (AmqpBroker impatient = AmqpBroker.start(directory, "amqp.consumer-timeout=1s");
-                Connection client = impatient.clients().newConnection()) {
+        try (TestBroker impatient = TestBroker.startWithAmqp(directory, "amqp.consumer-timeout=1s");
+                Connection client = impatient.amqpClients().newConnection()) {
             Channel idle = client.createChannel();
             idle.queueDeclare("q", true, false, false, null);
             idle.basicPublish("", "q", null, new byte[1]);

@@ -407,7 +407,7 @@ final class ExchangeTest extends BrokerFixture {
     void onlyItsOwnerUnbindsAnExclusiveQueue() throws Exception {
         String queue = channel.queueDeclare().getQueue();
         channel.queueBind(queue, "amq.direct", "own");
-        try (Connection other = broker.clients().newConnection()) {
+        try (Connection other = broker.amqpClients().newConnection()) {
             assertThatThrownBy(() -> other.createChannel().queueUnbind(queue, "amq.direct", "own"))
                     .hasStackTraceContaining("RESOURCE_LOCKED");
         }

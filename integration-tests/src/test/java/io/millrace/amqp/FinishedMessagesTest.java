@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.admin.Quotas;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class FinishedMessagesTest {
     @Test
     void finishedMessagesGiveWayBeforeTheDiskIsFullAndUnfinishedOnesStay(@TempDir Path directory) throws Exception {
-        assertOnlyFinishedMessagesGiveWay(directory, (broker, client) -> broker.setUsableBytes(150 << 20));
+        assertOnlyFinishedMessagesGiveWay(directory, (broker, client) -> broker.usableBytes.set(150 << 20));
     }
 
     @Test
@@ -41,8 +42,8 @@ final class FinishedMessagesTest {
 
     @Test
     void anUnackedMessageDoesNotRetainLaterAckedOnes(@TempDir Path directory) throws Exception {
-        try (AmqpBroker broker = AmqpBroker.start(directory);
-                Connection connection = broker.clients().newConnection();
+        try (TestBroker broker = TestBroker.startWithAmqp(directory);
+                Connection connection = broker.amqpClients().newConnection();
                 MillraceClient client = Millrace.connect("127.0.0.1:" + broker.grpcPort())) {
             Channel channel = connection.createChannel();
             channel.confirmSelect();
@@ -75,9 +76,9 @@ final class FinishedMessagesTest {
     }
 
     private static void assertOnlyFinishedMessagesGiveWay(
-            Path directory, BiConsumer<AmqpBroker, MillraceClient> shortage) throws Exception {
-        try (AmqpBroker broker = AmqpBroker.start(directory, "storage.disk-reserve=100MiB");
-                Connection connection = broker.clients().newConnection();
+            Path directory, BiConsumer<TestBroker, MillraceClient> shortage) throws Exception {
+        try (TestBroker broker = TestBroker.startWithAmqp(directory, "storage.disk-reserve=100MiB");
+                Connection connection = broker.amqpClients().newConnection();
                 MillraceClient client = Millrace.connect("127.0.0.1:" + broker.grpcPort())) {
             Channel channel = connection.createChannel();
             channel.confirmSelect();

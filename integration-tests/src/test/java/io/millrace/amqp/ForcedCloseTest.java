@@ -45,7 +45,7 @@ final class ForcedCloseTest {
     /** This is just below the 5 s after which a default lease is extended. An extension may take about half of it. */
     private static final int SHORT_LEASE_MILLIS = 4_500;
 
-    private final List<AmqpBroker> brokers = new ArrayList<>();
+    private final List<TestBroker> brokers = new ArrayList<>();
     private final CompletableFuture<ShutdownSignalException> closed = new CompletableFuture<>();
 
     @TempDir
@@ -53,11 +53,11 @@ final class ForcedCloseTest {
 
     @AfterEach
     void stop() {
-        brokers.forEach(AmqpBroker::close);
+        brokers.forEach(TestBroker::close);
     }
 
     private Channel connect() throws Exception {
-        Connection connection = brokers.get(0).clients().newConnection();
+        Connection connection = brokers.get(0).amqpClients().newConnection();
         connection.addShutdownListener(closed::complete);
         Channel channel = connection.createChannel();
         channel.confirmSelect();
@@ -84,7 +84,7 @@ final class ForcedCloseTest {
 
     @Test
     void theBrokerStops() throws Exception {
-        brokers.add(AmqpBroker.start(directory));
+        brokers.add(TestBroker.startWithAmqp(directory));
         var unused = connect();
         brokers.remove(0).close();
         expectClosed(10, "broker forced connection closure with reason 'shutdown'");
@@ -92,7 +92,7 @@ final class ForcedCloseTest {
 
     @Test
     void aShortLeaseIsExtendedUntilItIsLost() throws Exception {
-        brokers.add(AmqpBroker.start(directory));
+        brokers.add(TestBroker.startWithAmqp(directory));
         ManagedChannel grpc = Grpc.newChannelBuilderForAddress(
                         "127.0.0.1", brokers.get(0).grpcPort(), InsecureChannelCredentials.create())
                 .build();
@@ -152,10 +152,10 @@ final class ForcedCloseTest {
         List<List<Integer>> ports = List.of(FreePorts.take(3), FreePorts.take(3), FreePorts.take(3));
         String seeds = ports.stream().map(own -> "127.0.0.1:" + own.get(0)).collect(Collectors.joining(","));
         ExecutorService threads = Executors.newCachedThreadPool();
-        List<Future<AmqpBroker>> starts = new ArrayList<>();
+        List<Future<TestBroker>> starts = new ArrayList<>();
         for (List<Integer> own : ports) {
             int id = starts.size() + 1;
-            starts.add(threads.submit(() -> AmqpBroker.start(
+            starts.add(threads.submit(() -> TestBroker.startWithAmqp(
                     TestBroker.init(directory.resolve("broker-" + id)),
                     "cluster.broker-id=" + id,
                     "cluster.seeds=" + seeds,
@@ -164,7 +164,7 @@ final class ForcedCloseTest {
                     "cluster.payload-port=" + own.get(2))));
         }
         threads.shutdown();
-        for (Future<AmqpBroker> start : starts) {
+        for (Future<TestBroker> start : starts) {
             brokers.add(start.get());
         }
     }

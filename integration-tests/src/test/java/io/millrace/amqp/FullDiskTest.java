@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,8 +26,8 @@ final class FullDiskTest {
     @Test
     void aPublisherThatWaitsForItsConfirmIsTold() throws Exception {
         BlockingQueue<String> seen = new LinkedBlockingQueue<>();
-        try (AmqpBroker broker = AmqpBroker.start(directory);
-                Connection publisher = broker.clients().newConnection()) {
+        try (TestBroker broker = TestBroker.startWithAmqp(directory);
+                Connection publisher = broker.amqpClients().newConnection()) {
             publisher.addBlockedListener(reason -> seen.add("blocked"), () -> seen.add("unblocked"));
             Channel channel = publisher.createChannel();
             channel.queueDeclare("q", true, false, false, null);
@@ -34,13 +35,13 @@ final class FullDiskTest {
             channel.addConfirmListener(
                     (number, multiple) -> seen.add("stored"), (number, multiple) -> seen.add("nack"));
 
-            broker.setUsableBytes(0);
+            broker.usableBytes.set(0);
             String answer;
             do { // until the broker has checked the disk
                 channel.basicPublish("", "q", null, new byte[1]);
                 answer = seen.poll(SECONDS, TimeUnit.SECONDS);
             } while ("stored".equals(answer));
-            broker.setUsableBytes(Long.MAX_VALUE);
+            broker.usableBytes.set(Long.MAX_VALUE);
 
             assertThat(answer).isEqualTo("blocked");
             await().atMost(Duration.ofSeconds(SECONDS)).until(() -> seen.size() == 2);
@@ -51,9 +52,9 @@ final class FullDiskTest {
     @Test
     void publishersAreToldAndWait() throws Exception {
         BlockingQueue<String> seen = new LinkedBlockingQueue<>();
-        try (AmqpBroker broker = AmqpBroker.start(directory);
-                Connection publisher = broker.clients().newConnection();
-                Connection consumer = broker.clients().newConnection()) {
+        try (TestBroker broker = TestBroker.startWithAmqp(directory);
+                Connection publisher = broker.amqpClients().newConnection();
+                Connection consumer = broker.amqpClients().newConnection()) {
             publisher.addBlockedListener(reason -> seen.add("blocked: " + reason), () -> seen.add("unblocked"));
             Channel channel = publisher.createChannel();
             channel.queueDeclare("q", true, false, false, null);
@@ -61,7 +62,7 @@ final class FullDiskTest {
             channel.basicPublish("", "q", null, new byte[1]);
             channel.waitForConfirmsOrDie(TimeUnit.SECONDS.toMillis(SECONDS));
 
-            broker.setUsableBytes(0);
+            broker.usableBytes.set(0);
             // The broker looks at the disk from time to time.
             await().atMost(Duration.ofSeconds(SECONDS)).until(() -> {
                 channel.basicPublish("", "q", null, new byte[1]);
@@ -69,7 +70,7 @@ final class FullDiskTest {
             });
             assertThat(seen.poll()).isEqualTo("blocked: low on disk");
             assertThat(consumer.createChannel().basicGet("q", true)).isNotNull();
-            broker.setUsableBytes(Long.MAX_VALUE);
+            broker.usableBytes.set(Long.MAX_VALUE);
             assertThat(seen.poll(SECONDS, TimeUnit.SECONDS)).isEqualTo("unblocked");
             channel.waitForConfirmsOrDie(TimeUnit.SECONDS.toMillis(SECONDS));
         }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,14 +22,14 @@ import org.junit.jupiter.api.io.TempDir;
 @FullStage
 @Timeout(60)
 final class HeartbeatTimeoutTest {
-    private static AmqpBroker broker;
+    private static TestBroker broker;
     private static Connection connection;
     private static Channel channel;
 
     @BeforeAll
     static void start(@TempDir Path directory) throws Exception {
-        broker = AmqpBroker.start(directory, "limits.stall-time=100ms", "storage.segment-bytes=32MiB");
-        connection = broker.clients().newConnection();
+        broker = TestBroker.startWithAmqp(directory, "limits.stall-time=100ms", "storage.segment-bytes=32MiB");
+        connection = broker.amqpClients().newConnection();
         channel = connection.createChannel();
         channel.confirmSelect();
     }
@@ -54,7 +55,7 @@ final class HeartbeatTimeoutTest {
     @Test
     void aSilentClientGetsHeartbeatsAndIsDisconnectedAfterThreeIntervals() throws Exception {
         long start = System.nanoTime();
-        try (RawClient client = new RawClient(broker.port(), 1)) {
+        try (RawClient client = new RawClient(broker.amqpPort(), 1)) {
             assertThat(client.nextFrame().getType()).isEqualTo(AMQP.FRAME_HEARTBEAT);
             assertThatThrownBy(() -> client.skipTo(AMQP.Connection.Close.class)).isInstanceOf(IOException.class);
         }
@@ -65,7 +66,7 @@ final class HeartbeatTimeoutTest {
     @Test
     void aSilentClientWithAFullSocketLosesItsMessage() throws Exception {
         publish("silent");
-        try (RawClient client = new RawClient(broker.port(), 2)) {
+        try (RawClient client = new RawClient(broker.amqpPort(), 2)) {
             fill(client, "silent");
             Awaitility.await().atMost(Duration.ofSeconds(20)).until(() -> channel.basicGet("silent", true) != null);
         }
@@ -74,10 +75,10 @@ final class HeartbeatTimeoutTest {
     @Test
     void busyClientsWithFullSocketsKeepTheirConnections() throws Exception {
         publish("without");
-        try (RawClient without = new RawClient(broker.port(), 0)) {
+        try (RawClient without = new RawClient(broker.amqpPort(), 0)) {
             fill(without, "without");
             publish("beating");
-            try (RawClient beating = new RawClient(broker.port(), 2)) {
+            try (RawClient beating = new RawClient(broker.amqpPort(), 2)) {
                 fill(beating, "beating");
                 Awaitility.await()
                         .pollInterval(Duration.ofMillis(250))

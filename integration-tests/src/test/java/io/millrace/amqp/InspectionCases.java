@@ -9,6 +9,7 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.GetResponse;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.client.ClientConfig;
 import io.millrace.client.Groups;
 import io.millrace.client.MessagePage;
@@ -68,7 +69,7 @@ abstract class InspectionCases {
     Channel channel;
 
     /** Returns the broker of the operator (0) or of the AMQP client (1). */
-    abstract AmqpBroker broker(int index);
+    abstract TestBroker broker(int index);
 
     @BeforeEach
     final void connect() throws Exception {
@@ -76,7 +77,7 @@ abstract class InspectionCases {
                 .bootstrap("127.0.0.1:" + broker(0).grpcPort())
                 .forward(true)
                 .build());
-        connection = broker(1).clients().newConnection();
+        connection = broker(1).amqpClients().newConnection();
         channel = connection.createChannel();
         channel.confirmSelect();
     }
@@ -225,7 +226,7 @@ abstract class InspectionCases {
         reject(4);
         String sibling = channel.queueDeclare().getQueue();
         channel.queueBind(sibling, "amq.topic", work + ".*");
-        var shown = QueueServiceGrpc.newBlockingStub(broker(1).broker().channel())
+        var shown = QueueServiceGrpc.newBlockingStub(broker(1).channel())
                 .browseQueue(BrowseQueueRequest.newBuilder()
                         .setQueue(dead)
                         .setView(MessageView.VIEW_READY)
@@ -290,7 +291,7 @@ abstract class InspectionCases {
         channel.basicGet(dead, false);
         channel.basicPublish("", dead, null, "plain".getBytes(UTF_8));
         await().atMost(PATIENCE).until(() -> channel.messageCount(dead) == 4);
-        var queues = QueueServiceGrpc.newBlockingStub(broker(1).broker().channel());
+        var queues = QueueServiceGrpc.newBlockingStub(broker(1).channel());
         var all = ResolveDeadMessagesRequest.newBuilder()
                 .setQueue(dead)
                 .setAction(DeadMessageAction.DEAD_DISCARD_LETTERS)
@@ -372,7 +373,7 @@ abstract class InspectionCases {
                         assertThat(client.clientConnections()
                                         .describe(one.client().connectionId())
                                         .broker())
-                                .isEqualTo(broker(0).broker().id());
+                                .isEqualTo(broker(0).id());
                     });
         }
     }
@@ -411,7 +412,6 @@ abstract class InspectionCases {
         createWithMessages(QueueSettings.DEFAULT);
         List<SubscribedRecord> found = new ArrayList<>();
         broker(0)
-                .broker()
                 .fetch()
                 .search(SearchRequest.newBuilder().setTopic(work).build())
                 .forEachRemaining(response -> found.addAll(response.getRecordsList()));

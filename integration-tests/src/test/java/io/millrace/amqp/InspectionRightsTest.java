@@ -27,10 +27,11 @@ import org.junit.jupiter.api.io.TempDir;
 final class InspectionRightsTest {
     @Test
     void aForgedHistoryReachesOnlyQueuesThatTheOperatorMayWrite(@TempDir Path directory) throws Exception {
-        try (SecuredAmqp secured = new SecuredAmqp(directory, "audit.file=" + directory.resolve("audit.log"))) {
+        try (SecuredBroker secured =
+                SecuredBroker.startWithAmqp(directory, "audit.file=" + directory.resolve("audit.log"))) {
             secured.user("root", true);
             secured.user("ann", false);
-            try (Connection connection = secured.clients("root", SecuredBroker.PASSWORD, true)
+            try (Connection connection = secured.amqpClients("root", SecuredBroker.PASSWORD, true)
                             .newConnection();
                     MillraceClient ann = secured.connect("", secured.token("ann"))) {
                 Channel channel = connection.createChannel();

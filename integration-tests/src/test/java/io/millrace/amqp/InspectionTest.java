@@ -19,15 +19,15 @@ import org.junit.jupiter.api.Test;
 
 @FullStage
 final class InspectionTest extends InspectionCases {
-    private static AmqpBroker broker;
+    private static TestBroker broker;
 
     @BeforeAll
     static void borrow(@Shared TestBroker shared) {
-        broker = new AmqpBroker(shared);
+        broker = shared;
     }
 
     @Override
-    AmqpBroker broker(int index) {
+    TestBroker broker(int index) {
         return broker;
     }
 

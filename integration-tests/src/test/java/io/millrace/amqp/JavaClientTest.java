@@ -87,7 +87,7 @@ final class JavaClientTest extends BrokerFixture {
     void aLostConnectionReturnsItsMessagesAtOnce() throws Exception {
         channel.queueDeclare("returned", true, false, false, null);
         publish("returned", "one", "two");
-        Connection other = broker.clients().newConnection();
+        Connection other = broker.amqpClients().newConnection();
         BlockingQueue<String> seen = new LinkedBlockingQueue<>();
         other.createChannel()
                 .basicConsume("returned", false, (tag, got) -> seen.add(new String(got.getBody(), UTF_8)), tag -> {});
@@ -191,7 +191,7 @@ final class JavaClientTest extends BrokerFixture {
     void exclusiveQueuesEndWithTheirConnection() throws Exception {
         String queue = channel.queueDeclare().getQueue();
         assertThat(queue).startsWith("amq.gen-");
-        Connection other = broker.clients().newConnection();
+        Connection other = broker.amqpClients().newConnection();
         Channel stranger = other.createChannel();
         assertThatThrownBy(() -> stranger.queueDeclarePassive(queue))
                 .hasRootCauseMessage(

@@ -37,7 +37,7 @@ class ManagementApiTest {
     }
 
     private static Connection connect() throws Exception {
-        return new AmqpBroker(cluster.broker(2)).clients().newConnection("billing");
+        return cluster.broker(2).amqpClients().newConnection("billing");
     }
 
     private static void awaitJson(String path, String expected) {
@@ -321,7 +321,7 @@ class ManagementApiTest {
     @Test
     void aVirtualHostIsDeletedWithItsQueuesUnlessItHasOtherData() throws Exception {
         api.expect(201, "PUT vhosts/prod%2Feu", "");
-        ConnectionFactory clients = new AmqpBroker(cluster.broker(2)).clients();
+        ConnectionFactory clients = cluster.broker(2).amqpClients();
         clients.setVirtualHost("prod/eu");
         Connection connection = clients.newConnection();
         Channel channel = connection.createChannel();

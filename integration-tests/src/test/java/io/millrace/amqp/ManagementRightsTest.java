@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ManagementRightsTest {
     @Test
     void usersSeeAndChangeOnlyWhatTheirRulesAllow(@TempDir Path directory) throws Exception {
-        try (SecuredAmqp secured = new SecuredAmqp(directory, ManagementClient.PORT)) {
+        try (SecuredBroker secured = SecuredBroker.startWithAmqp(directory, ManagementClient.PORT)) {
             secured.user("root", true);
             secured.user("ann", false);
             secured.allow("ann", AccessOperation.ACCESS_WRITE, AccessResourceKind.ACCESS_QUEUE, "inbox");
@@ -62,7 +62,7 @@ class ManagementRightsTest {
             assertThat(root.get("queues?columns=messages")).isEqualTo("[{'messages':0},{'messages':1}]");
 
             try (Connection connection =
-                    secured.clients("root", SecuredBroker.PASSWORD, true).newConnection()) {
+                    secured.amqpClients("root", SecuredBroker.PASSWORD, true).newConnection()) {
                 String path =
                         "connections/" + root.get("connections?columns=id").replaceAll(".*':'|'}]", "");
                 assertThat(ann.get("connections")).isEqualTo("[]");
@@ -75,7 +75,7 @@ class ManagementRightsTest {
                 assertThat(root.get("connections/username/root?columns=user")).isEqualTo("[{'user':'root'}]");
                 assertThat(connection.isOpen()).isTrue();
                 Connection own =
-                        secured.clients("ann", SecuredBroker.PASSWORD, true).newConnection();
+                        secured.amqpClients("ann", SecuredBroker.PASSWORD, true).newConnection();
                 ann.expect(204, "DELETE connections/username/ann", "");
                 await().atMost(Duration.ofMinutes(1)).until(() -> !own.isOpen());
             }

@@ -2,6 +2,7 @@ package io.millrace.amqp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.testing.FullStage;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,8 +17,8 @@ final class MissingLoginTest {
 
     @Test
     void theAuditLogNamesClientsWithoutALogin() throws Exception {
-        try (AmqpBroker broker = AmqpBroker.start(directory, "security=brokers", "audit.file=audit.log")) {
-            broker.clients().newConnection().close();
+        try (TestBroker broker = TestBroker.startWithAmqp(directory, "security=brokers", "audit.file=audit.log")) {
+            broker.amqpClients().newConnection().close();
             assertThat(Files.readString(directory.resolve("audit.log")))
                     .contains(
                             "\"address\":\"127.0.0.1\",\"action\":\"LOGIN\",\"resource\":\"\",\"outcome\":\"missing\"}");

@@ -16,6 +16,7 @@ import io.millrace.amqp.wire.AmqpFrameReader;
 import io.millrace.amqp.wire.ClientMethod;
 import io.millrace.amqp.wire.Properties;
 import io.millrace.amqp.wire.SaslCredentials;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.testing.FullStage;
 import io.millrace.testing.Seeds;
 import io.netty.buffer.ByteBuf;
@@ -53,11 +54,11 @@ final class MutatedFramesTest {
 
     private static final MemoryMetrics MEMORY = new MemoryMetrics();
 
-    private static AmqpBroker broker;
+    private static TestBroker broker;
 
     @BeforeAll
     static void start(@TempDir Path directory) throws IOException {
-        broker = AmqpBroker.start(directory, MEMORY.setting());
+        broker = TestBroker.startWithAmqp(directory, MEMORY.setting());
     }
 
     @AfterAll
@@ -114,7 +115,7 @@ final class MutatedFramesTest {
     @Seeds(100)
     void theBrokerAnswersWithAnErrorOfTheProtocolOrCloses(long seed) throws IOException {
         Random random = new Random(seed);
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.port())) {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.amqpPort())) {
             socket.setSoTimeout(30_000);
             socket.getOutputStream().write(new byte[] {'A', 'M', 'Q', 'P', 0, 0, 9, 1});
             socket.getOutputStream().write(mutated(conversation(), random, 1 + random.nextInt(2)));

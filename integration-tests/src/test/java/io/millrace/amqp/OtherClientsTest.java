@@ -28,17 +28,17 @@ final class OtherClientsTest {
     @TempDir
     private static Path directory;
 
-    private static AmqpBroker broker;
+    private static TestBroker broker;
 
     @BeforeAll
     static void borrow(@Shared TestBroker shared) {
-        broker = new AmqpBroker(shared);
+        broker = shared;
     }
 
     @Test
     void java() throws Exception {
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
-        FeatureProgram.run(broker.port(), new PrintStream(printed, true, UTF_8));
+        FeatureProgram.run(broker.amqpPort(), new PrintStream(printed, true, UTF_8));
         assertThat(printed.toString(UTF_8)).isEqualTo(Files.readString(EXPECTED));
     }
 
@@ -57,7 +57,7 @@ final class OtherClientsTest {
     private static void assertPrints(String interpreter, String program) throws Exception {
         Path printed = directory.resolve(program + ".txt");
         Process process = new ProcessBuilder(
-                        interpreter, PROGRAMS.resolve(program).toString(), Integer.toString(broker.port()))
+                        interpreter, PROGRAMS.resolve(program).toString(), Integer.toString(broker.amqpPort()))
                 .redirectErrorStream(true)
                 .redirectOutput(printed.toFile())
                 .start();

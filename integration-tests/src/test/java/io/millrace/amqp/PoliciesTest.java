@@ -51,7 +51,7 @@ final class PoliciesTest {
         api = new ManagementClient(cluster.broker(1));
         cli = CliTool.in(home, "127.0.0.1:" + cluster.broker(1).port("grpc"));
         api.expect(201, "PUT vhosts/" + vhost, "");
-        ConnectionFactory clients = new AmqpBroker(cluster.broker(2)).clients();
+        ConnectionFactory clients = cluster.broker(2).amqpClients();
         clients.setVirtualHost(vhost);
         connection = clients.newConnection();
         channel = connection.createChannel();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.QueueSettings;
 import io.millrace.management.PolicyDefinition;
@@ -30,7 +31,7 @@ final class PolicyRightsTest {
 
     @Test
     void aPolicyGivesNoRightThatItsAuthorLacks(@TempDir Path directory) throws Exception {
-        try (SecuredAmqp secured = new SecuredAmqp(directory)) {
+        try (SecuredBroker secured = SecuredBroker.startWithAmqp(directory)) {
             secured.user("ann", false);
             PolicyDefinition cap = policy(Kind.OPERATOR, "queues", "max-length", 9);
             PolicyDefinition limit = policy(Kind.POLICY, "queues", "max-length", 1);
@@ -61,7 +62,7 @@ final class PolicyRightsTest {
     @Test
     void theAuditLogNamesPoliciesAndTheQueuesOfADeletedTopic(@TempDir Path directory) throws Exception {
         Path log = directory.resolve("audit.log");
-        try (SecuredAmqp secured = new SecuredAmqp(directory, "audit.file=" + log)) {
+        try (SecuredBroker secured = SecuredBroker.startWithAmqp(directory, "audit.file=" + log)) {
             MillraceClient admin = secured.admin();
             admin.policies().set(policy(Kind.POLICY, "queues", "max-length", 9));
             admin.queues().createWithTopic("failed", "failed", QueueSettings.DEFAULT);

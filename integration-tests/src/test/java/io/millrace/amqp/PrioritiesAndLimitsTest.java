@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.GetResponse;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.StartAt;
@@ -156,8 +157,8 @@ final class PrioritiesAndLimitsTest extends BrokerFixture {
 
     @Test
     void prioritiesAndSizesSurviveARestart(@TempDir Path directory) throws Exception {
-        try (AmqpBroker own = AmqpBroker.start(directory);
-                Connection client = own.clients().newConnection()) {
+        try (TestBroker own = TestBroker.startWithAmqp(directory);
+                Connection client = own.amqpClients().newConnection()) {
             channel = client.createChannel();
             channel.confirmSelect();
             declare(Map.of("x-max-priority", 255, "x-max-length-bytes", 6_000 * BODY_BYTES));
@@ -165,8 +166,8 @@ final class PrioritiesAndLimitsTest extends BrokerFixture {
             channel.basicReject(channel.basicGet(queue, false).getEnvelope().getDeliveryTag(), true);
             assertThat(channel.messageCount(queue)).isEqualTo(6_000);
         }
-        try (AmqpBroker own = AmqpBroker.start(directory);
-                Connection client = own.clients().newConnection()) {
+        try (TestBroker own = TestBroker.startWithAmqp(directory);
+                Connection client = own.amqpClients().newConnection()) {
             channel = client.createChannel();
             channel.confirmSelect();
             publish(6_000, 6_001, any -> 199);

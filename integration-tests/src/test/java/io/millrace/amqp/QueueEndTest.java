@@ -264,18 +264,18 @@ final class QueueEndTest {
     @Test
     void lettersWithoutATargetSurviveARestartWhileTheNameIsFree(@TempDir Path directory) throws Exception {
         String topic;
-        try (AmqpBroker broker = AmqpBroker.start(directory);
-                DeadLetterFixture rig = new DeadLetterFixture(broker.broker(), "work")) {
+        try (TestBroker broker = TestBroker.startWithAmqp(directory);
+                DeadLetterFixture rig = new DeadLetterFixture(broker, "work")) {
             rig.channel.queueDeclare("work", true, false, false, AT_LEAST_ONCE);
-            setPolicy(broker.broker(), "work", Map.of("dead-letter-exchange", rig.dead));
+            setPolicy(broker, "work", Map.of("dead-letter-exchange", rig.dead));
             topic = rig.topic();
             rig.publishAndReject(3);
             rig.channel.queueDelete("work");
-            setPolicy(broker.broker(), "work", Map.of("max-length", 5L));
+            setPolicy(broker, "work", Map.of("max-length", 5L));
             rig.channel.queueDeclare("work", true, false, false, null);
         }
-        try (AmqpBroker broker = AmqpBroker.start(directory);
-                DeadLetterFixture rig = new DeadLetterFixture(broker.broker(), "work")) {
+        try (TestBroker broker = TestBroker.startWithAmqp(directory);
+                DeadLetterFixture rig = new DeadLetterFixture(broker, "work")) {
             assertThat(rig.queuesOf(topic)).singleElement().asString().startsWith("work.deleted-");
             rig.bindTarget();
             assertThat(rig.letters(3, "rejected")).containsExactlyInAnyOrder(0, 1, 2);
@@ -313,21 +313,20 @@ final class QueueEndTest {
                     + Files.createDirectory(directory.resolve("store")).toUri()
         };
         String topic;
-        try (AmqpBroker broker = AmqpBroker.start(directory.resolve("lost"), settings);
-                DeadLetterFixture rig = new DeadLetterFixture(broker.broker(), "work")) {
+        try (TestBroker broker = TestBroker.startWithAmqp(directory.resolve("lost"), settings);
+                DeadLetterFixture rig = new DeadLetterFixture(broker, "work")) {
             rig.channel.queueDeclare("work", true, false, false, AT_LEAST_ONCE);
-            setPolicy(broker.broker(), "work", Map.of("dead-letter-exchange", rig.dead));
+            setPolicy(broker, "work", Map.of("dead-letter-exchange", rig.dead));
             topic = rig.topic();
             rig.publishAndReject(3);
             rig.channel.queueDelete("work");
-            new Reassigner(broker.broker()).move(topic, 0);
+            new Reassigner(broker).move(topic, 0);
             BackupSteps.awaitBackups(rig.client).create();
         }
-        try (AmqpBroker broker = AmqpBroker.start(directory.resolve("new"), settings);
-                MillraceClient client =
-                        Millrace.connect("127.0.0.1:" + broker.broker().broker.grpcPort())) {
+        try (TestBroker broker = TestBroker.startWithAmqp(directory.resolve("new"), settings);
+                MillraceClient client = Millrace.connect("127.0.0.1:" + broker.broker.grpcPort())) {
             BackupSteps.restore(BackupSteps.awaitBackups(client), Restore.cluster());
-            try (DeadLetterFixture rig = new DeadLetterFixture(broker.broker(), "work")) {
+            try (DeadLetterFixture rig = new DeadLetterFixture(broker, "work")) {
                 rig.bindTarget();
                 assertThat(rig.letters(3, "rejected")).containsExactlyInAnyOrder(0, 1, 2);
                 rig.awaitGone(topic);

@@ -67,7 +67,7 @@ final class QueueLifeTest extends BrokerFixture {
         try {
             List<Channel> channels = new ArrayList<>();
             for (int i = 0; i < count; i++) {
-                clients.add(broker.clients().newConnection());
+                clients.add(broker.amqpClients().newConnection());
                 channels.add(clients.get(i).createChannel());
             }
             for (int i = 0; i < count; i++) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.QueueLimits;
 import io.millrace.client.QueueSettings;
@@ -32,12 +33,12 @@ final class QueueRightsTest {
     @TempDir
     static Path directory;
 
-    private static SecuredAmqp secured;
+    private static SecuredBroker secured;
     private static Connection ann;
 
     @BeforeAll
     static void start() throws Exception {
-        secured = new SecuredAmqp(directory, "audit.file=audit.log");
+        secured = SecuredBroker.startWithAmqp(directory, "audit.file=audit.log");
         secured.user("ann", true);
         secured.user("bob", false);
         secured.access()
@@ -55,7 +56,7 @@ final class QueueRightsTest {
     }
 
     private static Connection connect(String user) throws Exception {
-        return secured.clients(user, SecuredAmqp.PASSWORD, false).newConnection();
+        return secured.amqpClients(user, SecuredBroker.PASSWORD, false).newConnection();
     }
 
     static List<String> names() {
@@ -72,7 +73,7 @@ final class QueueRightsTest {
                             .explain("bob", Operation.READ, Kind.TOPIC, topic)
                             .isAllowed())
                     .isFalse();
-            secured.access().addRules(List.of(SecuredAmqp.rule("bob", Operation.READ, Kind.QUEUE, queue)));
+            secured.access().addRules(List.of(SecuredBroker.rule("bob", Operation.READ, Kind.QUEUE, queue)));
             assertThat(secured.access()
                             .explain("bob", Operation.READ, Kind.TOPIC, topic)
                             .isAllowed())
@@ -135,7 +136,7 @@ final class QueueRightsTest {
         var unused = ann.createChannel()
                 .queueDeclare("wages", true, false, false, Map.of("x-dead-letter-exchange", "amq.fanout"));
         secured.user("ops", false);
-        secured.access().addRules(List.of(SecuredAmqp.rule("ops", Operation.ALTER, Kind.QUEUE, "wages")));
+        secured.access().addRules(List.of(SecuredBroker.rule("ops", Operation.ALTER, Kind.QUEUE, "wages")));
         try (MillraceClient ops = secured.connect("default", secured.token("ops"))) {
             Queues queues = ops.queues();
             QueueSettings settings = queues.describe("wages").queue().settings();
@@ -147,7 +148,7 @@ final class QueueRightsTest {
                             .paused())
                     .isTrue();
 
-            secured.access().addRules(List.of(SecuredAmqp.rule("ops", Operation.READ, Kind.QUEUE, "wages")));
+            secured.access().addRules(List.of(SecuredBroker.rule("ops", Operation.READ, Kind.QUEUE, "wages")));
             assertThat(queues.alter("wages", expiring).settings()).isEqualTo(expiring);
         }
     }

@@ -46,7 +46,7 @@ final class ReplyAfterEffectTest extends BrokerFixture {
 
     @RepeatedTest(ROUNDS)
     void connectionCloseDeletesAnExclusiveQueueAndItsAutoDeleteExchange() throws Exception {
-        try (Connection own = broker.clients().newConnection()) {
+        try (Connection own = broker.amqpClients().newConnection()) {
             Channel subscriber = own.createChannel();
             subscriber.exchangeDeclare("events", "fanout", false, true, null);
             subscriber.queueDeclare("subscriber", false, true, false, null);

@@ -11,6 +11,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.ShutdownSignalException;
+import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicChanges;
 import io.millrace.broker.metadata.policy.QueueConfig;
@@ -59,11 +60,11 @@ final class RouteRightsTest {
     @TempDir
     static Path directory;
 
-    private static SecuredAmqp secured;
+    private static SecuredBroker secured;
 
     @BeforeAll
     static void start() throws Exception {
-        secured = new SecuredAmqp(directory);
+        secured = SecuredBroker.startWithAmqp(directory);
         secured.user("root", true);
     }
 
@@ -212,7 +213,7 @@ final class RouteRightsTest {
         }
 
         private Connection connect(String login) throws Exception {
-            ConnectionFactory factory = secured.clients(login, SecuredAmqp.PASSWORD, false);
+            ConnectionFactory factory = secured.amqpClients(login, SecuredBroker.PASSWORD, false);
             factory.setVirtualHost(name);
             factory.setAutomaticRecoveryEnabled(false);
             return factory.newConnection();

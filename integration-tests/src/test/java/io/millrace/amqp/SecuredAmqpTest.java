@@ -13,6 +13,7 @@ import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.ShutdownSignalException;
 import com.rabbitmq.client.impl.CredentialsProvider;
 import com.rabbitmq.client.impl.CredentialsRefreshService;
+import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.client.admin.Access;
 import io.millrace.testing.FullStage;
 import java.io.IOException;
@@ -41,11 +42,11 @@ final class SecuredAmqpTest {
     @TempDir
     static Path directory;
 
-    private static SecuredAmqp secured;
+    private static SecuredBroker secured;
 
     @BeforeAll
     static void start() throws Exception {
-        secured = new SecuredAmqp(directory);
+        secured = SecuredBroker.startWithAmqp(directory);
         secured.user("ann", true);
         secured.user("bob", false);
     }
@@ -58,7 +59,7 @@ final class SecuredAmqpTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aPasswordLogsIn(boolean isEncrypted) throws Exception {
-        ConnectionFactory clients = secured.clients("ann", SecuredAmqp.PASSWORD, isEncrypted);
+        ConnectionFactory clients = secured.amqpClients("ann", SecuredBroker.PASSWORD, isEncrypted);
         try (Connection connection = clients.newConnection();
                 Channel channel = connection.createChannel()) {
             String queue = "by-" + isEncrypted;
@@ -71,7 +72,7 @@ final class SecuredAmqpTest {
         }
         for (String[] wrong : new String[][] {{"ann", "wrong"}, {"unknown", "wrong"}, {"guest", "guest"}}) {
             assertThatThrownBy(() ->
-                            secured.clients(wrong[0], wrong[1], isEncrypted).newConnection())
+                            secured.amqpClients(wrong[0], wrong[1], isEncrypted).newConnection())
                     .isInstanceOf(AuthenticationFailureException.class)
                     .hasMessageContaining("ACCESS_REFUSED - Login was refused using authentication mechanism PLAIN");
         }
@@ -97,12 +98,12 @@ final class SecuredAmqpTest {
     @Test
     void rulesApply() throws Exception {
         try (Connection connection =
-                        secured.clients("ann", SecuredAmqp.PASSWORD, true).newConnection();
+                        secured.amqpClients("ann", SecuredBroker.PASSWORD, true).newConnection();
                 Channel channel = connection.createChannel()) {
             channel.queueDeclare("jobs", true, false, false, null);
         }
         try (Connection connection =
-                secured.clients("bob", SecuredAmqp.PASSWORD, true).newConnection()) {
+                secured.amqpClients("bob", SecuredBroker.PASSWORD, true).newConnection()) {
             for (String queue : new String[] {"jobs", "absent"}) {
                 String refused = "access to queue '" + queue + "' in vhost '/' refused for user 'bob'";
                 assertThat(refusal(connection.createChannel(), it -> it.basicGet(queue, true)))
@@ -113,9 +114,9 @@ final class SecuredAmqpTest {
                         .contains("ACCESS_REFUSED - configure " + refused);
             }
             secured.access()
-                    .addRules(List.of(SecuredAmqp.rule("bob", Access.Operation.WRITE, Access.Kind.QUEUE, "jobs")));
+                    .addRules(List.of(SecuredBroker.rule("bob", Access.Operation.WRITE, Access.Kind.QUEUE, "jobs")));
             secured.access()
-                    .addRules(List.of(SecuredAmqp.rule("bob", Access.Operation.READ, Access.Kind.QUEUE, "jobs")));
+                    .addRules(List.of(SecuredBroker.rule("bob", Access.Operation.READ, Access.Kind.QUEUE, "jobs")));
             Channel channel = connection.createChannel();
             channel.confirmSelect();
             channel.basicPublish("", "jobs", null, new byte[1]);
@@ -127,12 +128,12 @@ final class SecuredAmqpTest {
     @Test
     void aConsumerLosesItsMessagesWithItsRule() throws Exception {
         List<Access.Rule> read =
-                List.of(SecuredAmqp.rule("bob", Access.Operation.READ, Access.Kind.QUEUE, "confidential"));
+                List.of(SecuredBroker.rule("bob", Access.Operation.READ, Access.Kind.QUEUE, "confidential"));
         secured.access().addRules(read);
         try (Connection owner =
-                        secured.clients("ann", SecuredAmqp.PASSWORD, true).newConnection();
+                        secured.amqpClients("ann", SecuredBroker.PASSWORD, true).newConnection();
                 Connection reader =
-                        secured.clients("bob", SecuredAmqp.PASSWORD, true).newConnection()) {
+                        secured.amqpClients("bob", SecuredBroker.PASSWORD, true).newConnection()) {
             Channel owning = owner.createChannel();
             owning.queueDeclare("confidential", true, false, false, null);
             owning.confirmSelect();
@@ -174,7 +175,7 @@ final class SecuredAmqpTest {
         String first = secured.token("bob");
         String second = secured.token("bob");
         CountDownLatch ended = new CountDownLatch(1);
-        ConnectionFactory clients = secured.clients("bob", first, true);
+        ConnectionFactory clients = secured.amqpClients("bob", first, true);
         AtomicReference<String> password = new AtomicReference<>(first);
         clients.setCredentialsProvider(new CredentialsProvider() {
             @Override
@@ -224,13 +225,13 @@ final class SecuredAmqpTest {
         secured.user("eve", true);
         CountDownLatch ended = new CountDownLatch(1);
         Connection connection =
-                secured.clients("eve", SecuredAmqp.PASSWORD, true).newConnection();
+                secured.amqpClients("eve", SecuredBroker.PASSWORD, true).newConnection();
         connection.addShutdownListener(cause -> ended.countDown());
         secured.access().changePassword("eve", "another long password");
         assertThat(ended.await(20, TimeUnit.SECONDS)).isTrue();
         connection.abort();
-        assertThatThrownBy(
-                        () -> secured.clients("eve", SecuredAmqp.PASSWORD, true).newConnection())
+        assertThatThrownBy(() ->
+                        secured.amqpClients("eve", SecuredBroker.PASSWORD, true).newConnection())
                 .as("the remembered password")
                 .isInstanceOf(AuthenticationFailureException.class);
     }

@@ -8,6 +8,7 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.DefaultConsumer;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -39,7 +40,7 @@ final class SlowClientTest {
 
     private static final MemoryMetrics MEMORY = new MemoryMetrics();
 
-    private static AmqpBroker broker;
+    private static TestBroker broker;
 
     private final List<RawClient> clients = new ArrayList<>();
     private Connection connection;
@@ -47,7 +48,7 @@ final class SlowClientTest {
 
     @BeforeAll
     static void start(@TempDir Path directory) throws IOException {
-        broker = AmqpBroker.start(
+        broker = TestBroker.startWithAmqp(
                 directory, MEMORY.setting(), "limits.bytes-in-flight=8MiB", "storage.segment-bytes=32MiB");
     }
 
@@ -58,7 +59,7 @@ final class SlowClientTest {
 
     @BeforeEach
     void connect() throws Exception {
-        connection = broker.clients().newConnection();
+        connection = broker.amqpClients().newConnection();
         channel = connection.createChannel();
         channel.confirmSelect();
         declare("small");
@@ -74,7 +75,7 @@ final class SlowClientTest {
     }
 
     private RawClient client() throws IOException {
-        RawClient client = new RawClient(broker.port(), 0);
+        RawClient client = new RawClient(broker.amqpPort(), 0);
         clients.add(client);
         return client;
     }
@@ -219,7 +220,7 @@ final class SlowClientTest {
     @Test
     void channelsAndConsumersHaveAQuota() throws Exception {
         declare("crowded");
-        Connection hoarder = broker.clients().newConnection();
+        Connection hoarder = broker.amqpClients().newConnection();
         assertThatThrownBy(() -> {
                     for (int i = 0; i < 2_000; i++) {
                         Channel more = hoarder.createChannel();
@@ -235,7 +236,7 @@ final class SlowClientTest {
         int count = 14_000;
         declare("unacked");
         publish("unacked", count, 1);
-        Connection hoarder = broker.clients().newConnection();
+        Connection hoarder = broker.amqpClients().newConnection();
         Channel consumer = hoarder.createChannel();
         AtomicLong lastTag = new AtomicLong();
         consumer.basicConsume(

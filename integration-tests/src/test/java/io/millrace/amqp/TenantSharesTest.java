@@ -7,6 +7,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.millrace.amqp.route.RoutingShares;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.metadata.exchange.BindingEntry;
 import io.millrace.broker.metadata.exchange.ExchangeEntry;
 import io.millrace.broker.metadata.exchange.ExchangeSet;
@@ -35,13 +36,13 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @FullStage
 final class TenantSharesTest {
-    private static AmqpBroker broker;
+    private static TestBroker broker;
     private static MillraceClient free;
     private static MillraceClient acme;
 
     @BeforeAll
     static void start(@TempDir Path directory) {
-        broker = AmqpBroker.start(directory, "limits.partitions=20", "limits.groups=8", "storage.shards=1");
+        broker = TestBroker.startWithAmqp(directory, "limits.partitions=20", "limits.groups=8", "storage.shards=1");
         String address = "127.0.0.1:" + broker.grpcPort();
         free = Millrace.connect(address);
         free.namespaces().create("acme");
@@ -76,10 +77,10 @@ final class TenantSharesTest {
     @Test
     void routingMemoryRemains() throws Exception {
         Map<String, Object> large = Map.of("note", "x".repeat(16_000));
-        ConnectionFactory tenant = broker.clients();
+        ConnectionFactory tenant = broker.amqpClients();
         tenant.setVirtualHost("acme");
         try (Connection greedy = tenant.newConnection();
-                Connection other = broker.clients().newConnection()) {
+                Connection other = broker.amqpClients().newConnection()) {
             Channel channel = greedy.createChannel();
             assertThatThrownBy(() -> {
                         for (int i = 0; i < 200; i++) {
@@ -102,7 +103,7 @@ final class TenantSharesTest {
         for (int i = 1; i < 5_000; i++) {
             half = half.with(exchange("x" + i));
         }
-        ClusterImage now = broker.broker().broker.core().metadata().image();
+        ClusterImage now = broker.broker.core().metadata().image();
         ClusterImage image =
                 now.next().namespaces(now.namespaces().with(tenant, half)).build();
 

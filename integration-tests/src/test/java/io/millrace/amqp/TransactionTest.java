@@ -10,6 +10,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.Return;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -34,7 +35,7 @@ final class TransactionTest {
     @TempDir
     private static Path directory;
 
-    private static AmqpBroker broker;
+    private static TestBroker broker;
 
     private Connection connection;
     private Channel channel;
@@ -42,7 +43,7 @@ final class TransactionTest {
 
     @BeforeAll
     static void start() throws IOException {
-        broker = AmqpBroker.start(directory, "limits.bytes-in-flight=32MiB");
+        broker = TestBroker.startWithAmqp(directory, "limits.bytes-in-flight=32MiB");
     }
 
     @AfterAll
@@ -52,7 +53,7 @@ final class TransactionTest {
 
     @BeforeEach
     void connect() throws Exception {
-        connection = broker.clients().newConnection();
+        connection = broker.amqpClients().newConnection();
         channel = connection.createChannel();
         other = connection.createChannel();
         channel.txSelect();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.testing.AlsoNightly;
 import io.millrace.testing.FullStage;
 import io.millrace.testing.TestSize;
@@ -30,8 +31,8 @@ final class VanishingQueueTest {
         Queue<Throwable> uncaught = new ConcurrentLinkedQueue<>();
         Thread.UncaughtExceptionHandler before = Thread.getDefaultUncaughtExceptionHandler();
         Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> uncaught.add(failure));
-        try (AmqpBroker broker = AmqpBroker.start(directory);
-                Connection connection = broker.clients().newConnection()) {
+        try (TestBroker broker = TestBroker.startWithAmqp(directory);
+                Connection connection = broker.amqpClients().newConnection()) {
             Channel channel = connection.createChannel();
             for (int i = 0; i < ROUNDS; i++) {
                 channel.queueDeclare("vanishing", true, false, false, Map.of("x-expires", 60_000));

@@ -10,6 +10,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
+import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
 import io.millrace.client.QueueSettings;
@@ -36,12 +37,12 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @FullStage
 final class VirtualHostTest {
-    private static SecuredAmqp secured;
+    private static SecuredBroker secured;
     private static MillraceClient acme;
 
     @BeforeAll
     static void start(@TempDir Path directory) throws Exception {
-        secured = new SecuredAmqp(directory);
+        secured = SecuredBroker.startWithAmqp(directory);
         secured.user("ann", true);
         acme = secured.connect("acme", "");
         acme.namespaces().create("acme");
@@ -55,7 +56,7 @@ final class VirtualHostTest {
     }
 
     private static Connection connect(String user, String vhost) throws Exception {
-        ConnectionFactory clients = secured.clients(user, SecuredAmqp.PASSWORD, true);
+        ConnectionFactory clients = secured.amqpClients(user, SecuredBroker.PASSWORD, true);
         clients.setVirtualHost(vhost);
         return clients.newConnection();
     }
@@ -119,13 +120,13 @@ final class VirtualHostTest {
         secured.user("bob", false);
         secured.access()
                 .addRules(List.of(
-                        SecuredAmqp.rule("bob", Operation.ALL, Kind.QUEUE, "mail"),
-                        SecuredAmqp.rule("bob", Operation.DESCRIBE, Kind.CLUSTER, "")));
+                        SecuredBroker.rule("bob", Operation.ALL, Kind.QUEUE, "mail"),
+                        SecuredBroker.rule("bob", Operation.DESCRIBE, Kind.CLUSTER, "")));
         for (String vhost : List.of("acme", "absent", "a b", "")) {
             assertThatThrownBy(() -> connect("bob", vhost))
                     .hasStackTraceContaining("NOT_ALLOWED - vhost " + vhost + " not found");
         }
-        acme.access().addRules(List.of(SecuredAmqp.rule("bob", Operation.ALL, Kind.QUEUE, "bills")));
+        acme.access().addRules(List.of(SecuredBroker.rule("bob", Operation.ALL, Kind.QUEUE, "bills")));
         try (Connection connection = connect("bob", "acme")) {
             connection.createChannel().queueDeclare("bills", true, false, false, null);
             assertThatThrownBy(() -> connection.createChannel().queueDeclare("mail", true, false, false, null))
@@ -136,15 +137,16 @@ final class VirtualHostTest {
     @Test
     void theManagerOfANamespaceHasNoRightsBeyondIt() {
         acme.access().createUser("shop", null, List.of(), false);
-        Rule manages = SecuredAmqp.rule("shop", Operation.ALL, Kind.NAMESPACE, "acme");
-        secured.access().addRules(List.of(manages, SecuredAmqp.rule("ann", Operation.READ, Kind.TOPIC, "of-default")));
+        Rule manages = SecuredBroker.rule("shop", Operation.ALL, Kind.NAMESPACE, "acme");
+        secured.access()
+                .addRules(List.of(manages, SecuredBroker.rule("ann", Operation.READ, Kind.TOPIC, "of-default")));
         String token = secured.token("shop");
         try (MillraceClient own = secured.connect("", token);
                 MillraceClient inDefault = secured.connect("default", token);
                 MillraceClient inOther = secured.connect("other", token)) {
             assertThat(own.access().whoAmI().namespace()).isEqualTo("acme");
             own.queues().createWithTopic("carts", "carts", QueueSettings.DEFAULT);
-            Rule reads = SecuredAmqp.rule("ann", Operation.READ, Kind.QUEUE, "carts");
+            Rule reads = SecuredBroker.rule("ann", Operation.READ, Kind.QUEUE, "carts");
             own.access().addRules(List.of(reads));
             assertThat(own.access().rules())
                     .contains(manages, reads)
@@ -154,8 +156,8 @@ final class VirtualHostTest {
             assertThat(own.namespaces().list()).map(Namespaces.Summary::name).containsExactly("acme", "default");
 
             for (Rule beyond : List.of(
-                    SecuredAmqp.rule("shop", Operation.ALL, Kind.CLUSTER, ""),
-                    SecuredAmqp.rule("shop", Operation.ALL, Kind.NAMESPACE, "other"),
+                    SecuredBroker.rule("shop", Operation.ALL, Kind.CLUSTER, ""),
+                    SecuredBroker.rule("shop", Operation.ALL, Kind.NAMESPACE, "other"),
                     new Rule(false, "user:shop", "", Kind.TOPIC, "", true, Operation.ALL, "default"))) {
                 assertRefused(ErrorCode.NOT_AUTHORIZED, () -> own.access().addRules(List.of(reads, beyond)));
             }
@@ -171,14 +173,14 @@ final class VirtualHostTest {
     @Test
     void aQueueWithItsTopicNeedsTheRightsToBoth() {
         secured.user("eve", false);
-        secured.access().addRules(List.of(SecuredAmqp.rule("eve", Operation.ALL, Kind.QUEUE, "own")));
+        secured.access().addRules(List.of(SecuredBroker.rule("eve", Operation.ALL, Kind.QUEUE, "own")));
         try (MillraceClient eve = secured.connect("", secured.token("eve"))) {
             assertRefused(
                     ErrorCode.NOT_AUTHORIZED, () -> eve.queues().createWithTopic("own", "own", QueueSettings.DEFAULT));
             secured.access()
                     .addRules(List.of(
-                            SecuredAmqp.rule("eve", Operation.CREATE, Kind.TOPIC, "own"),
-                            SecuredAmqp.rule("eve", Operation.READ, Kind.TOPIC, "own")));
+                            SecuredBroker.rule("eve", Operation.CREATE, Kind.TOPIC, "own"),
+                            SecuredBroker.rule("eve", Operation.READ, Kind.TOPIC, "own")));
             eve.queues().createWithTopic("own", "own", QueueSettings.DEFAULT);
             assertRefused(ErrorCode.NOT_AUTHORIZED, () -> eve.queues().deleteWithTopic("own", true));
         }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.client.admin.Access;
@@ -57,9 +58,9 @@ final class AclTest {
 
     @Test
     void managesRulesAndPasswords() throws Exception {
-        try (SecuredKafka secured = new SecuredKafka(directory)) {
+        try (SecuredBroker secured = SecuredBroker.startWithKafka(directory)) {
             secured.user("ann", true);
-            try (Admin admin = Admin.create(secured.client("SCRAM-SHA-256", "ann", SecuredKafka.PASSWORD))) {
+            try (Admin admin = Admin.create(secured.kafkaConfig("SCRAM-SHA-256", "ann", SecuredBroker.PASSWORD))) {
                 certificates(secured, admin);
                 passwords(secured, admin);
                 rules(secured, admin);
@@ -67,7 +68,7 @@ final class AclTest {
         }
     }
 
-    private static void certificates(SecuredKafka secured, Admin admin) throws Exception {
+    private static void certificates(SecuredBroker secured, Admin admin) throws Exception {
         secured.certifiedUser("cy", false);
         get(admin.createTopics(List.of(new NewTopic("orders", 1, (short) 1), new NewTopic("wages", 1, (short) 1)))
                 .all());
@@ -78,7 +79,7 @@ final class AclTest {
         get(admin.createAcls(acls).all());
         assertThat(get(admin.describeAcls(AclBindingFilter.ANY).values())).containsExactlyInAnyOrderElementsOf(acls);
         assertThat(secured.access().rules()).hasSize(acls.size());
-        try (Admin cy = Admin.create(secured.client(secured.certificates.user("cy", Instant.now())))) {
+        try (Admin cy = Admin.create(secured.kafkaConfig(secured.certificates.user("cy", Instant.now())))) {
             assertThat(get(cy.listTopics().names())).containsExactly("orders");
         }
         BooleanSupplier seesOrders = () -> secured.access()
@@ -100,7 +101,7 @@ final class AclTest {
                 new AccessControlEntry(principal, "*", AclOperation.DESCRIBE, type));
     }
 
-    private static void passwords(SecuredKafka secured, Admin admin) throws Exception {
+    private static void passwords(SecuredBroker secured, Admin admin) throws Exception {
         String first = "chosen by a tool";
         get(admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion(
                         "bob", new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4_096), first)))
@@ -114,7 +115,7 @@ final class AclTest {
                         bob -> assertThat(bob.credentialInfos())
                                 .containsExactly(new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4_096)));
         for (String mechanism : new String[] {"SCRAM-SHA-512", "PLAIN"}) {
-            try (Admin bob = Admin.create(secured.client(mechanism, "bob", first))) {
+            try (Admin bob = Admin.create(secured.kafkaConfig(mechanism, "bob", first))) {
                 assertThat(get(bob.listTopics().names())).isEmpty();
                 assertThatThrownBy(() -> get(bob.describeUserScramCredentials().all()))
                         .hasCauseInstanceOf(ClusterAuthorizationException.class);
@@ -124,11 +125,11 @@ final class AclTest {
         get(admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion(
                         "ann", new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 8_192), "new")))
                 .all());
-        try (Admin old = Admin.create(secured.client("SCRAM-SHA-256", "ann", SecuredKafka.PASSWORD))) {
+        try (Admin old = Admin.create(secured.kafkaConfig("SCRAM-SHA-256", "ann", SecuredBroker.PASSWORD))) {
             assertThatThrownBy(() -> get(old.listTopics().names()))
                     .hasCauseInstanceOf(SaslAuthenticationException.class);
         }
-        try (Admin ann = Admin.create(secured.client("SCRAM-SHA-512", "ann", "new"))) {
+        try (Admin ann = Admin.create(secured.kafkaConfig("SCRAM-SHA-512", "ann", "new"))) {
             assertThatThrownBy(() -> get(ann.alterUserScramCredentials(
                                     List.of(new UserScramCredentialDeletion("bob", ScramMechanism.SCRAM_SHA_256)))
                             .all()))
@@ -143,15 +144,15 @@ final class AclTest {
         }
     }
 
-    private static void rules(SecuredKafka secured, Admin before) throws Exception {
-        try (Admin admin = Admin.create(secured.client("SCRAM-SHA-512", "ann", "new"))) {
+    private static void rules(SecuredBroker secured, Admin before) throws Exception {
+        try (Admin admin = Admin.create(secured.kafkaConfig("SCRAM-SHA-512", "ann", "new"))) {
             AclBinding read = acl(AclOperation.READ, ResourceType.TOPIC, "orders-");
             AclBinding group = acl(AclOperation.READ, ResourceType.GROUP, "billing");
             AclBinding idempotent = new AclBinding(
                     new ResourcePattern(ResourceType.CLUSTER, "kafka-cluster", PatternType.LITERAL),
                     new AccessControlEntry("User:bob", "*", AclOperation.IDEMPOTENT_WRITE, AclPermissionType.ALLOW));
             secured.access()
-                    .addRules(List.of(SecuredKafka.rule("bob", Access.Operation.READ, Access.Kind.QUEUE, "jobs")));
+                    .addRules(List.of(SecuredBroker.rule("bob", Access.Operation.READ, Access.Kind.QUEUE, "jobs")));
             get(admin.createAcls(List.of(read, group, idempotent)).all());
             assertThat(get(admin.describeAcls(AclBindingFilter.ANY).values()))
                     .containsExactlyInAnyOrder(read, group, idempotent);
@@ -171,9 +172,8 @@ final class AclTest {
     }
 
     @Test
-    void anOpenBrokerHasNoUsers(@Shared TestBroker shared) throws Exception {
-        KafkaBroker broker = new KafkaBroker(shared);
-        try (Admin admin = Admin.create(broker.clientConfig())) {
+    void anOpenBrokerHasNoUsers(@Shared TestBroker broker) throws Exception {
+        try (Admin admin = Admin.create(broker.kafkaConfig())) {
             assertThatThrownBy(() -> get(admin.createAcls(List.of(acl(AclOperation.READ, ResourceType.TOPIC, "orders")))
                             .all()))
                     .hasCauseInstanceOf(SecurityDisabledException.class);

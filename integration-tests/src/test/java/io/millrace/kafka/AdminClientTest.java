@@ -55,11 +55,11 @@ class AdminClientTest {
 
     @Test
     void createsDescribesTrimsAndDeletesTopics() throws Exception {
-        try (KafkaBroker broker = KafkaBroker.start(directory);
-                Admin admin = Admin.create(broker.clientConfig())) {
+        try (TestBroker broker = TestBroker.startWithKafka(directory);
+                Admin admin = Admin.create(broker.kafkaConfig())) {
             assertThat(get(admin.describeCluster().nodes()))
                     .singleElement()
-                    .satisfies(node -> assertThat(node.port()).isEqualTo(broker.port()));
+                    .satisfies(node -> assertThat(node.port()).isEqualTo(broker.kafkaPort()));
             NewTopic wanted = new NewTopic("orders", Optional.of(3), Optional.empty())
                     .configs(Map.of("cleanup.policy", "compact,delete", "segment.bytes", "1048576"));
             get(admin.createTopics(List.of(wanted)).all());
@@ -90,7 +90,7 @@ class AdminClientTest {
             assertThat(config.get("max.message.bytes").isDefault()).isTrue();
 
             try (KafkaProducer<String, String> producer =
-                    new KafkaProducer<>(broker.clientConfig(), new StringSerializer(), new StringSerializer())) {
+                    new KafkaProducer<>(broker.kafkaConfig(), new StringSerializer(), new StringSerializer())) {
                 for (int i = 0; i < 4; i++) {
                     producer.send(new ProducerRecord<>("orders", 1, "k" + i, "v"))
                             .get(30, TimeUnit.SECONDS);
@@ -126,9 +126,8 @@ class AdminClientTest {
     }
 
     @Test
-    void changesSettings(@Shared TestBroker shared) throws Exception {
-        KafkaBroker broker = new KafkaBroker(shared);
-        try (Admin admin = Admin.create(broker.clientConfig())) {
+    void changesSettings(@Shared TestBroker broker) throws Exception {
+        try (Admin admin = Admin.create(broker.kafkaConfig())) {
             get(admin.createTopics(List.of(new NewTopic("t", 1, (short) 1))).all());
             ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, "t");
             get(admin.incrementalAlterConfigs(Map.of(
@@ -158,11 +157,10 @@ class AdminClientTest {
     }
 
     @Test
-    void addsPartitions(@Shared TestBroker shared) throws Exception {
-        KafkaBroker broker = new KafkaBroker(shared);
-        try (Admin admin = Admin.create(broker.clientConfig());
+    void addsPartitions(@Shared TestBroker broker) throws Exception {
+        try (Admin admin = Admin.create(broker.kafkaConfig());
                 KafkaProducer<String, String> producer =
-                        new KafkaProducer<>(broker.clientConfig(), new StringSerializer(), new StringSerializer())) {
+                        new KafkaProducer<>(broker.kafkaConfig(), new StringSerializer(), new StringSerializer())) {
             get(admin.createTopics(List.of(new NewTopic("t", 1, (short) 1))).all());
             get(admin.createPartitions(Map.of("t", NewPartitions.increaseTo(4))).all());
             assertThat(of(get(admin.describeTopics(List.of("t")).allTopicNames()), "t")
@@ -179,9 +177,8 @@ class AdminClientTest {
     }
 
     @Test
-    void describesTopicsInPages(@Shared TestBroker shared) throws Exception {
-        KafkaBroker broker = new KafkaBroker(shared);
-        try (Admin admin = Admin.create(broker.clientConfig())) {
+    void describesTopicsInPages(@Shared TestBroker broker) throws Exception {
+        try (Admin admin = Admin.create(broker.kafkaConfig())) {
             get(admin.createTopics(List.of(new NewTopic("a", 3, (short) 1), new NewTopic("b", 4, (short) 1)))
                     .all());
             Map<String, TopicDescription> described = get(admin.describeTopics(

@@ -25,15 +25,15 @@ import org.junit.jupiter.api.io.TempDir;
 class BadFrameTest {
     private static final short API_VERSIONS = 18;
 
-    private static KafkaBroker broker;
+    private static TestBroker broker;
 
     @BeforeAll
     static void borrow(@Shared TestBroker shared) {
-        broker = new KafkaBroker(shared);
+        broker = shared;
     }
 
     private static Socket connect() throws IOException {
-        Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.port());
+        Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.kafkaPort());
         socket.setSoTimeout(20_000);
         return socket;
     }
@@ -88,8 +88,8 @@ class BadFrameTest {
     @Test
     void theIdleTimeCountsAfterARequest(@TempDir Path other) throws Exception {
         var versions = Requests.request(API_VERSIONS, "{}");
-        try (KafkaBroker impatient = KafkaBroker.start(other, "kafka.idle-time=4s");
-                Socket socket = new Socket(InetAddress.getLoopbackAddress(), impatient.port())) {
+        try (TestBroker impatient = TestBroker.startWithKafka(other, "kafka.idle-time=4s");
+                Socket socket = new Socket(InetAddress.getLoopbackAddress(), impatient.kafkaPort())) {
             socket.setSoTimeout(20_000);
             var unused = Requests.ask(socket, API_VERSIONS, (short) 0, versions);
             assertThat(socket.getInputStream().read()).isEqualTo(-1);

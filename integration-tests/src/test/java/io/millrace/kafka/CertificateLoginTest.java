@@ -3,6 +3,7 @@ package io.millrace.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.client.admin.Access;
 import io.millrace.testing.FullStage;
 import io.millrace.tls.Identity;
@@ -36,11 +37,11 @@ final class CertificateLoginTest {
     @TempDir
     static Path directory;
 
-    private static SecuredKafka secured;
+    private static SecuredBroker secured;
 
     @BeforeAll
     static void start() throws Exception {
-        secured = new SecuredKafka(directory);
+        secured = SecuredBroker.startWithKafka(directory);
         secured.user("ann", true);
         secured.certifiedUser("operations", true);
         secured.certifiedUser("billing", false);
@@ -58,7 +59,7 @@ final class CertificateLoginTest {
     }
 
     private static void create(String topic) throws Exception {
-        try (Admin admin = Admin.create(secured.client(secured.certificates.user("operations", Instant.now())))) {
+        try (Admin admin = Admin.create(secured.kafkaConfig(secured.certificates.user("operations", Instant.now())))) {
             admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1))).all().get(30, TimeUnit.SECONDS);
         }
     }
@@ -66,7 +67,7 @@ final class CertificateLoginTest {
     @Test
     void theCommonNameIsTheUser() throws Exception {
         create("invoices");
-        Map<String, Object> config = secured.client(secured.certificates.user("billing", Instant.now()));
+        Map<String, Object> config = secured.kafkaConfig(secured.certificates.user("billing", Instant.now()));
         assertThat(topics(config)).isEmpty();
         config.put("max.block.ms", "30000");
         try (KafkaProducer<String, String> producer =
@@ -76,7 +77,7 @@ final class CertificateLoginTest {
                     .hasCauseInstanceOf(TopicAuthorizationException.class);
             secured.access()
                     .addRules(List.of(
-                            SecuredKafka.rule("billing", Access.Operation.WRITE, Access.Kind.TOPIC, "invoices")));
+                            SecuredBroker.rule("billing", Access.Operation.WRITE, Access.Kind.TOPIC, "invoices")));
             assertThat(producer.send(record).get(30, TimeUnit.SECONDS).offset()).isZero();
         }
     }
@@ -85,14 +86,14 @@ final class CertificateLoginTest {
     @Test
     void aPasswordReplacesTheCertificate() throws Exception {
         create("seen-by-administrators");
-        Map<String, Object> config = secured.client(secured.certificates.user("billing", Instant.now()));
-        secured.client("SCRAM-SHA-512", "ann", SecuredKafka.PASSWORD).forEach(config::putIfAbsent);
+        Map<String, Object> config = secured.kafkaConfig(secured.certificates.user("billing", Instant.now()));
+        secured.kafkaConfig("SCRAM-SHA-512", "ann", SecuredBroker.PASSWORD).forEach(config::putIfAbsent);
         config.put("security.protocol", "SASL_SSL");
         assertThat(topics(config)).contains("seen-by-administrators");
     }
 
     private static Throwable refusal(Identity certificate) throws Exception {
-        Map<String, Object> config = secured.client(certificate);
+        Map<String, Object> config = secured.kafkaConfig(certificate);
         config.put("request.timeout.ms", "2000");
         config.put("default.api.timeout.ms", "3000");
         try {
@@ -110,7 +111,8 @@ final class CertificateLoginTest {
         assertThat(refusal(secured.certificates.user("unknown", Instant.now()))).isInstanceOf(TimeoutException.class);
         // The short timeouts of the other cases could pass before the TLS handshake has failed.
         Identity expired = secured.certificates.user("operations", Instant.now().minus(Duration.ofDays(2)));
-        assertThatThrownBy(() -> topics(secured.client(expired))).hasCauseInstanceOf(SslAuthenticationException.class);
+        assertThatThrownBy(() -> topics(secured.kafkaConfig(expired)))
+                .hasCauseInstanceOf(SslAuthenticationException.class);
     }
 
     /** The client waits in a fetch when its certificate is revoked. */
@@ -120,7 +122,7 @@ final class CertificateLoginTest {
         create("news");
         Identity old = secured.certificates.user("sales", Instant.now());
         Identity next = secured.certificates.user("sales", Instant.now().plusSeconds(2));
-        Map<String, Object> config = secured.client(old);
+        Map<String, Object> config = secured.kafkaConfig(old);
         config.put("fetch.max.wait.ms", "25000");
         try (KafkaConsumer<String, String> consumer =
                 new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
@@ -140,7 +142,7 @@ final class CertificateLoginTest {
                     + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - revoked) + " ms");
         }
         assertThat(refusal(old)).isInstanceOf(TimeoutException.class);
-        assertThat(topics(secured.client(next))).contains("news");
+        assertThat(topics(secured.kafkaConfig(next))).contains("news");
     }
 
     private static double closed(KafkaConsumer<?, ?> consumer) {

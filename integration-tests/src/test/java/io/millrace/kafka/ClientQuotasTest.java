@@ -45,8 +45,8 @@ final class ClientQuotasTest {
     void onlyTheByteRatesOfUsersAreSupported(@TempDir Path directory) throws Exception {
         ClientQuotaEntity ann = entity("user", "ann");
         ClientQuotaEntity anyone = entity("user", null);
-        try (TestBroker broker = TestBroker.start(directory, KafkaBroker.withListener());
-                Admin admin = Admin.create(new KafkaBroker(broker).clientConfig())) {
+        try (TestBroker broker = TestBroker.start(directory, TestBroker.withKafka());
+                Admin admin = Admin.create(broker.kafkaConfig())) {
             for (var valid : List.of(
                     change(ann, IN, 1e3),
                     change(ann, OUT, 2e3),

@@ -3,6 +3,7 @@ package io.millrace.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.client.GroupScope;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
@@ -41,14 +42,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ConsumerGroupRequestsTest {
     private static final String TOPIC = "orders";
 
-    private static KafkaBroker broker;
+    private static TestBroker broker;
     private static GroupConnection kafka;
     private static Uuid topicId;
 
     @BeforeAll
     static void start(@TempDir Path directory) throws IOException {
-        broker = KafkaBroker.start(directory, "kafka.group-initial-delay=0ms", "kafka.group-max-members=2");
-        topicId = FetchRequests.id(broker.broker().createTopic(TOPIC, 3));
+        broker = TestBroker.startWithKafka(directory, "kafka.group-initial-delay=0ms", "kafka.group-max-members=2");
+        topicId = FetchRequests.id(broker.createTopic(TOPIC, 3));
         kafka = new GroupConnection(broker);
     }
 

@@ -31,7 +31,7 @@ class DescribeQuorumTest {
     @Test
     void theAdminClientSeesTheVotersFollowAChange(@Shared TestCluster cluster, @UniqueName String topic)
             throws Exception {
-        try (Admin admin = Admin.create(new KafkaBroker(cluster.broker(1)).clientConfig())) {
+        try (Admin admin = Admin.create(cluster.broker(1).kafkaConfig())) {
             long before = admin.describeMetadataQuorum().quorumInfo().get().highWatermark();
             long startMillis = System.currentTimeMillis();
             cluster.createTopic(1, topic, 1);
@@ -84,7 +84,7 @@ class DescribeQuorumTest {
 
     @Test
     void reportsAnObserverAStoppedVoterAndALostMajority(@TempDir Path directory) throws Exception {
-        try (TestCluster cluster = TestCluster.start(directory, 3, KafkaBroker.withListener())) {
+        try (TestCluster cluster = TestCluster.start(directory, 3, TestBroker.withKafka())) {
             cluster.stop(3);
             TestBroker joined = cluster.join(4);
             eventually(() -> {

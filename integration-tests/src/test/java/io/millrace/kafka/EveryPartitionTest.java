@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.broker.fixture.Shared;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.broker.fixture.UniqueName;
 import io.millrace.client.DeliveryReason;
@@ -41,13 +42,13 @@ final class EveryPartitionTest {
     private static final int PARTITIONS = 3;
 
     private final Set<String> handled = ConcurrentHashMap.newKeySet();
-    private KafkaBroker broker;
+    private TestBroker broker;
     private MillraceClient client;
     private String name;
 
     @BeforeEach
     void connect(@Shared TestCluster cluster, @UniqueName String unique) {
-        broker = new KafkaBroker(cluster.broker(1));
+        broker = cluster.broker(1);
         name = unique;
         client = Millrace.connect("127.0.0.1:" + broker.grpcPort());
         client.admin().createTopic(NewTopic.of(name, PARTITIONS));
@@ -110,7 +111,7 @@ final class EveryPartitionTest {
 
     @Test
     void aKafkaGroupHasLagAndAResetButNoOffsetWhereItHasNotCommitted() throws Exception {
-        try (Admin admin = Admin.create(broker.clientConfig())) {
+        try (Admin admin = Admin.create(broker.kafkaConfig())) {
             var first = new org.apache.kafka.common.TopicPartition(name, 0);
             admin.alterConsumerGroupOffsets(name, Map.of(first, new OffsetAndMetadata(3)))
                     .all()
@@ -137,7 +138,7 @@ final class EveryPartitionTest {
 
     @Test
     void aRewindGivesKafkasConsumersAnOffsetWhereTheyHaveNotCommitted() throws Exception {
-        try (Admin admin = Admin.create(broker.clientConfig())) {
+        try (Admin admin = Admin.create(broker.kafkaConfig())) {
             var first = new org.apache.kafka.common.TopicPartition(name, 0);
             admin.alterConsumerGroupOffsets(name, Map.of(first, new OffsetAndMetadata(3)))
                     .all()
@@ -179,7 +180,7 @@ final class EveryPartitionTest {
                 new org.apache.kafka.common.TopicPartition(name, 0),
                 new org.apache.kafka.common.TopicPartition(name, 1),
                 new org.apache.kafka.common.TopicPartition(name, 2));
-        try (Admin admin = Admin.create(broker.clientConfig())) {
+        try (Admin admin = Admin.create(broker.kafkaConfig())) {
             Subscription reading = subscribe(StartAt.start());
             await().until(() -> handled.size() == 12);
             assertThatThrownBy(() ->

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.broker.FetchCall;
+import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
@@ -60,8 +61,8 @@ final class FetchSessionsTest {
     void aSessionFollowsKafkasProtocol(int version, @Shared TestBroker broker, @UniqueName String name)
             throws IOException {
         TopicDescription topic = broker.createTopic(name, 4);
-        try (GroupConnection owner = new GroupConnection(new KafkaBroker(broker));
-                GroupConnection other = new GroupConnection(new KafkaBroker(broker))) {
+        try (GroupConnection owner = new GroupConnection(broker);
+                GroupConnection other = new GroupConnection(broker)) {
             FetchResponseData full = fetch(owner, version, request(topic, 0, 0, 1, 2), 0, 0);
             int id = full.sessionId();
             assertThat(id).isPositive();
@@ -225,14 +226,14 @@ final class FetchSessionsTest {
 
     @Test
     void aSessionKeepsToTheQuotaAndLosesAnIdlePartitionWithItsRule(@TempDir Path directory) throws Exception {
-        try (SecuredKafka secured = new SecuredKafka(directory)) {
+        try (SecuredBroker secured = SecuredBroker.startWithKafka(directory)) {
             secured.user("ann", true);
             secured.user("bob", false);
-            var rules = List.of(SecuredKafka.rule("bob", Access.Operation.READ, Access.Kind.TOPIC, "t"));
+            var rules = List.of(SecuredBroker.rule("bob", Access.Operation.READ, Access.Kind.TOPIC, "t"));
             secured.access().addRules(rules);
-            Map<String, Object> config = secured.client("PLAIN", "bob", SecuredKafka.PASSWORD);
+            Map<String, Object> config = secured.kafkaConfig("PLAIN", "bob", SecuredBroker.PASSWORD);
             config.putAll(Map.of("auto.offset.reset", "earliest", "fetch.max.wait.ms", 20));
-            try (Admin admin = Admin.create(secured.client("PLAIN", "ann", SecuredKafka.PASSWORD));
+            try (Admin admin = Admin.create(secured.kafkaConfig("PLAIN", "ann", SecuredBroker.PASSWORD));
                     var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
                 admin.createTopics(List.of(new NewTopic("t", 1, (short) 1)))
                         .all()
@@ -255,7 +256,8 @@ final class FetchSessionsTest {
                 assertThat(consumer.poll(Duration.ofSeconds(1))).isEmpty();
 
                 secured.access()
-                        .addRules(List.of(SecuredKafka.rule("bob", Access.Operation.DESCRIBE, Access.Kind.TOPIC, "t")));
+                        .addRules(
+                                List.of(SecuredBroker.rule("bob", Access.Operation.DESCRIBE, Access.Kind.TOPIC, "t")));
                 secured.access().removeRules(rules);
 
                 assertThatThrownBy(() -> consumer.poll(Duration.ofSeconds(60)))

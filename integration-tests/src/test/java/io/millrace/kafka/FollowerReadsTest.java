@@ -131,7 +131,7 @@ final class FollowerReadsTest {
     @Test
     void theLeaderServesAClientThatReturns() {
         withPreferredLeaders(() -> {
-            try (GroupConnection connection = new GroupConnection(new KafkaBroker(leader))) {
+            try (GroupConnection connection = new GroupConnection(leader)) {
                 assertThat(fetch(connection, rack, 0).preferredReadReplica()).isEqualTo(follower.id());
                 assertThat(hasRecords(fetch(connection, rack, 0))).isTrue();
             }
@@ -140,7 +140,7 @@ final class FollowerReadsTest {
 
     @Test
     void onlyARepeatedErrorNamesTheLeader() throws IOException {
-        try (GroupConnection connection = new GroupConnection(new KafkaBroker(follower))) {
+        try (GroupConnection connection = new GroupConnection(follower)) {
             assertThat(fetch(connection, rack, 2).preferredReadReplica()).isEqualTo(-1);
             withPreferredLeaders(() -> assertThat(fetch(connection, rack, 2))
                     .returns(Errors.NOT_LEADER_OR_FOLLOWER, FollowerReadsTest::error)
@@ -187,7 +187,7 @@ final class FollowerReadsTest {
 
     @Test
     void aFollowerServesNoOpenOrAbortedTransaction() {
-        Map<String, Object> config = new HashMap<>(new KafkaBroker(leader).clientConfig());
+        Map<String, Object> config = new HashMap<>(leader.kafkaConfig());
         config.putAll(Map.of("transactional.id", name, "client.rack", rack, "isolation.level", "read_committed"));
         try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());
                 var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
@@ -283,7 +283,7 @@ final class FollowerReadsTest {
     }
 
     private PartitionData fetch(TestBroker broker, String clientRack, long offset) {
-        try (GroupConnection connection = new GroupConnection(new KafkaBroker(broker))) {
+        try (GroupConnection connection = new GroupConnection(broker)) {
             return fetch(connection, clientRack, offset);
         } catch (IOException e) {
             throw new UncheckedIOException(e);

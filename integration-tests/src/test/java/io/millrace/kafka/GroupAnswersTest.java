@@ -48,18 +48,18 @@ class GroupAnswersTest {
     private static final int PARTITIONS = 40;
     private static final byte[] NOTHING = {};
 
-    private static KafkaBroker broker;
+    private static TestBroker broker;
     private static MillraceClient operator;
     private static GroupConnection kafka;
 
     /** Partitions 0 to 2 have ten records each. */
     @BeforeAll
     static void borrow(@Shared TestBroker shared) throws Exception {
-        broker = new KafkaBroker(shared);
+        broker = shared;
         operator = Millrace.connect("127.0.0.1:" + broker.grpcPort());
         operator.admin().createTopic(NewTopic.of(TOPIC, PARTITIONS));
         try (KafkaProducer<String, String> producer =
-                new KafkaProducer<>(broker.clientConfig(), new StringSerializer(), new StringSerializer())) {
+                new KafkaProducer<>(broker.kafkaConfig(), new StringSerializer(), new StringSerializer())) {
             for (int i = 0; i < 30; i++) {
                 var unused = producer.send(new ProducerRecord<>(TOPIC, i % 3, null, "v"));
             }

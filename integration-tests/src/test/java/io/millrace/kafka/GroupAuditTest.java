@@ -3,6 +3,7 @@ package io.millrace.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.client.admin.Access;
 import io.millrace.testing.FullStage;
 import java.nio.charset.StandardCharsets;
@@ -19,13 +20,13 @@ import org.junit.jupiter.api.io.TempDir;
 class GroupAuditTest {
     @Test
     void everyRefusalOfARequestForAGroupIsLogged(@TempDir Path directory) throws Exception {
-        try (SecuredKafka secured = new SecuredKafka(directory, "audit.file=audit.log");
-                GroupConnection kafka = new GroupConnection(secured.kafka)) {
+        try (SecuredBroker secured = SecuredBroker.startWithKafka(directory, "audit.file=audit.log");
+                GroupConnection kafka = new GroupConnection(secured.broker)) {
             secured.user("eve", false);
             secured.access()
-                    .addRules(List.of(SecuredKafka.rule("eve", Access.Operation.READ, Access.Kind.GROUP, "own")));
+                    .addRules(List.of(SecuredBroker.rule("eve", Access.Operation.READ, Access.Kind.GROUP, "own")));
             String login = Base64.getEncoder()
-                    .encodeToString(("\0eve\0" + SecuredKafka.PASSWORD).getBytes(StandardCharsets.UTF_8));
+                    .encodeToString(("\0eve\0" + SecuredBroker.PASSWORD).getBytes(StandardCharsets.UTF_8));
             ask(kafka, ApiKeys.SASL_HANDSHAKE, 1, "{mechanism: 'PLAIN'}");
             ask(kafka, ApiKeys.SASL_AUTHENTICATE, 2, "{authBytes: '" + login + "'}");
 
@@ -36,7 +37,7 @@ class GroupAuditTest {
             ask(kafka, ApiKeys.OFFSET_FETCH, 7, "{groupId: 'own', topics: [{name: 'seen', partitionIndexes: [0]}]}");
 
             // A member that is removed because its right has ended is refused, too.
-            var rule = SecuredKafka.rule("eve", Access.Operation.READ, Access.Kind.GROUP, "ended");
+            var rule = SecuredBroker.rule("eve", Access.Operation.READ, Access.Kind.GROUP, "ended");
             secured.access().addRules(List.of(rule));
             var unused = kafka.join("ended", new byte[0]);
             secured.access().removeRules(List.of(rule));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.client.GroupScope;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
@@ -48,13 +49,13 @@ import org.junit.jupiter.api.io.TempDir;
 /** Kafka's Java consumer and admin client with groups. */
 @FullStage
 class GroupClientTest {
-    private static KafkaBroker broker;
+    private static TestBroker broker;
     private static Admin admin;
 
     @BeforeAll
     static void start(@TempDir Path directory) throws Exception {
-        broker = KafkaBroker.start(directory);
-        admin = Admin.create(broker.clientConfig());
+        broker = TestBroker.startWithKafka(directory);
+        admin = Admin.create(broker.kafkaConfig());
     }
 
     @AfterAll
@@ -68,7 +69,7 @@ class GroupClientTest {
                 .all()
                 .get();
         try (KafkaProducer<String, String> producer =
-                new KafkaProducer<>(broker.clientConfig(), new StringSerializer(), new StringSerializer())) {
+                new KafkaProducer<>(broker.kafkaConfig(), new StringSerializer(), new StringSerializer())) {
             for (int i = 0; i < records; i++) {
                 var unused = producer.send(new ProducerRecord<>(name, i % partitions, null, "v" + i));
             }
@@ -76,7 +77,7 @@ class GroupClientTest {
     }
 
     private static KafkaConsumer<String, String> consumer(String group, Map<String, Object> more) {
-        Map<String, Object> config = new HashMap<>(broker.clientConfig());
+        Map<String, Object> config = new HashMap<>(broker.kafkaConfig());
         config.put("group.id", group);
         config.put("auto.offset.reset", "earliest");
         config.put("enable.auto.commit", false);
@@ -227,7 +228,7 @@ class GroupClientTest {
                 "{groupId: '" + member.groupId() + "', memberId: '" + member.memberId()
                         + "', generationIdOrMemberEpoch: " + member.generationId() + ", topics: [{name: '" + topic
                         + "', partitions: " + partitions + "}]}");
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.port())) {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.kafkaPort())) {
             socket.setSoTimeout(30_000);
             var response = (OffsetCommitResponseData) Requests.ask(socket, request.apiKey(), (short) 9, request);
             return Errors.forCode(response.topics().get(0).partitions().get(0).errorCode());

@@ -2,6 +2,7 @@ package io.millrace.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.fixture.TestBroker;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -45,8 +46,8 @@ final class GroupConnection implements AutoCloseable {
 
     record Member(String group, String id, int generation) {}
 
-    GroupConnection(KafkaBroker broker) throws IOException {
-        socket = new Socket(InetAddress.getLoopbackAddress(), broker.port());
+    GroupConnection(TestBroker broker) throws IOException {
+        socket = new Socket(InetAddress.getLoopbackAddress(), broker.kafkaPort());
         socket.setSoTimeout(60_000);
     }
 

@@ -5,6 +5,7 @@ import static io.millrace.kafka.GroupConnection.outsider;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
@@ -29,7 +30,8 @@ class GroupLimitsTest {
 
     @Test
     void unusedGroupsMakeRoomForNewOnes(@TempDir Path directory) throws Exception {
-        try (KafkaBroker broker = KafkaBroker.start(directory, "kafka.group-initial-delay=0ms", "limits.groups=3");
+        try (TestBroker broker =
+                        TestBroker.startWithKafka(directory, "kafka.group-initial-delay=0ms", "limits.groups=3");
                 MillraceClient client = Millrace.connect("127.0.0.1:" + broker.grpcPort());
                 GroupConnection kafka = new GroupConnection(broker)) {
             client.admin().createTopic(NewTopic.of("t", 1));
@@ -58,8 +60,8 @@ class GroupLimitsTest {
     void clientsThatDoNotReadGetFewCopiesOfAnAssignment(@TempDir Path directory) throws Exception {
         int errorResponseBytes = 18;
         List<GroupConnection> stalled = new ArrayList<>();
-        try (KafkaBroker broker =
-                        KafkaBroker.start(directory, "kafka.group-initial-delay=0ms", "limits.bytes-in-flight=32MiB");
+        try (TestBroker broker = TestBroker.startWithKafka(
+                        directory, "kafka.group-initial-delay=0ms", "limits.bytes-in-flight=32MiB");
                 GroupConnection leader = new GroupConnection(broker)) {
             Member member = leader.join("large", new byte[7 * MIB]);
             for (int i = 0; i < 8; i++) {
@@ -79,8 +81,8 @@ class GroupLimitsTest {
 
     @Test
     void largeMembersDoNotLockOutSmallOnes(@TempDir Path directory) throws Exception {
-        try (KafkaBroker broker =
-                        KafkaBroker.start(directory, "kafka.group-initial-delay=0ms", "limits.bytes-in-flight=32MiB");
+        try (TestBroker broker = TestBroker.startWithKafka(
+                        directory, "kafka.group-initial-delay=0ms", "limits.bytes-in-flight=32MiB");
                 GroupConnection greedy = new GroupConnection(broker);
                 GroupConnection modest = new GroupConnection(broker)) {
             List<Member> large = new ArrayList<>();

@@ -7,6 +7,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.core.Core;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.error.ErrorCode;
 import io.millrace.kafka.group.KafkaGroupCoordinator;
@@ -41,7 +42,7 @@ class GroupLoadTest {
     private static final String GROUP = "stored";
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-    private static KafkaBroker broker;
+    private static TestBroker broker;
     private static Core core;
     private static Shard home;
 
@@ -49,7 +50,7 @@ class GroupLoadTest {
 
     @BeforeAll
     static void storeGroupWithMember(@TempDir Path directory) throws IOException {
-        broker = KafkaBroker.start(directory, "kafka.group-initial-delay=0ms");
+        broker = TestBroker.startWithKafka(directory, "kafka.group-initial-delay=0ms");
         core = broker.core();
         home = core.partitions().shard(core.partitions().home(Caller.BROKER.qualify(GROUP)));
         try (GroupConnection kafka = new GroupConnection(broker)) {

@@ -54,7 +54,7 @@ import org.junit.jupiter.api.Test;
 /** Responses to single requests, also with outdated metadata, lost leaders and unreachable brokers. */
 @FullStage
 class HandlersTest {
-    private static KafkaBroker broker;
+    private static TestBroker broker;
     private static Core core;
     private static ApiTimes times;
 
@@ -62,7 +62,7 @@ class HandlersTest {
 
     @BeforeAll
     static void borrow(@Shared TestBroker shared) throws Exception {
-        broker = new KafkaBroker(shared);
+        broker = shared;
         core = broker.core();
         times = new ApiTimes(new Metrics(), System::nanoTime);
     }
@@ -152,7 +152,7 @@ class HandlersTest {
         topic("read", Map.of());
         ApiMessage commit = request(
                 ApiKeys.OFFSET_COMMIT, "{groupId: 'g', topics: [{name: 'read', partitions: [{committedOffset: 5}]}]}");
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.port())) {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.kafkaPort())) {
             socket.setSoTimeout(30_000);
             Requests.ask(socket, commit.apiKey(), (short) 9, commit);
         }

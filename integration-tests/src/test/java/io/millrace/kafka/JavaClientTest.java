@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.testing.FullStage;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -42,11 +43,11 @@ class JavaClientTest {
     @TempDir
     static Path directory;
 
-    private static KafkaBroker broker;
+    private static TestBroker broker;
 
     @BeforeAll
     static void start() throws Exception {
-        broker = KafkaBroker.start(directory);
+        broker = TestBroker.startWithKafka(directory);
     }
 
     @AfterAll
@@ -55,13 +56,13 @@ class JavaClientTest {
     }
 
     private static KafkaProducer<String, String> producer(Map<String, Object> more) {
-        Map<String, Object> config = new HashMap<>(broker.clientConfig());
+        Map<String, Object> config = new HashMap<>(broker.kafkaConfig());
         config.putAll(more);
         return new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());
     }
 
     private static KafkaConsumer<String, String> consumer() {
-        Map<String, Object> config = new HashMap<>(broker.clientConfig());
+        Map<String, Object> config = new HashMap<>(broker.kafkaConfig());
         config.put("auto.offset.reset", "none");
         config.put("enable.auto.commit", false);
         return new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
@@ -137,7 +138,7 @@ class JavaClientTest {
 
     @Test
     void theBrokersTimeIsReturned() throws Exception {
-        try (Admin admin = Admin.create(broker.clientConfig());
+        try (Admin admin = Admin.create(broker.kafkaConfig());
                 KafkaProducer<String, String> producer = producer(Map.of())) {
             admin.createTopics(List.of(new NewTopic("appended", 1, (short) 1)
                             .configs(Map.of("message.timestamp.type", "LogAppendTime"))))

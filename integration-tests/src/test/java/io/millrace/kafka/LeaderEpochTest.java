@@ -3,6 +3,7 @@ package io.millrace.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
@@ -34,8 +35,8 @@ class LeaderEpochTest {
     void anOffsetHasTheEpochOfItsRecordNotOfTheLastOne() throws Exception {
         append(0);
         append(1); // each start of the broker begins a new epoch
-        try (KafkaBroker broker = KafkaBroker.start(directory, SHARDS);
-                Admin admin = Admin.create(broker.clientConfig())) {
+        try (TestBroker broker = TestBroker.startWithKafka(directory, SHARDS);
+                Admin admin = Admin.create(broker.kafkaConfig())) {
             int first = found(admin, OffsetSpec.earliest()).leaderEpoch().orElseThrow();
             int second = found(admin, OffsetSpec.forTimestamp(2)).leaderEpoch().orElseThrow();
             assertThat(second).isGreaterThan(first);
@@ -45,10 +46,10 @@ class LeaderEpochTest {
 
     @Test
     void aNewPartitionStartsWithAnEpochThatCountsTheTermsOfAllShards() throws Exception {
-        KafkaBroker.start(directory, SHARDS).close();
+        TestBroker.startWithKafka(directory, SHARDS).close();
         append(0);
-        try (KafkaBroker broker = KafkaBroker.start(directory, SHARDS);
-                Admin admin = Admin.create(broker.clientConfig())) {
+        try (TestBroker broker = TestBroker.startWithKafka(directory, SHARDS);
+                Admin admin = Admin.create(broker.kafkaConfig())) {
             // The record was written after the second start, when each of the three shards had had two terms.
             assertThat(found(admin, OffsetSpec.earliest()).leaderEpoch().orElseThrow())
                     .isGreaterThanOrEqualTo(4);
@@ -66,9 +67,9 @@ class LeaderEpochTest {
     }
 
     private void append(long offset) throws Exception {
-        try (KafkaBroker broker = KafkaBroker.start(directory, SHARDS);
+        try (TestBroker broker = TestBroker.startWithKafka(directory, SHARDS);
                 KafkaProducer<String, String> producer =
-                        new KafkaProducer<>(broker.clientConfig(), new StringSerializer(), new StringSerializer())) {
+                        new KafkaProducer<>(broker.kafkaConfig(), new StringSerializer(), new StringSerializer())) {
             assertThat(producer.send(new ProducerRecord<>(PARTITION.topic(), 0, offset + 1, "k", "v"))
                             .get(30, TimeUnit.SECONDS)
                             .offset())

@@ -53,22 +53,22 @@ class LinkComparisonTest {
     @TempDir
     static Path directory;
 
-    private static SecuredKafka west;
-    private static SecuredKafka east;
+    private static SecuredBroker west;
+    private static SecuredBroker east;
     private static Mirrors mirrors;
 
     @BeforeAll
     static void start() throws IOException {
         String sources = "mirror.sources=" + directory;
-        west = new SecuredKafka(Files.createDirectory(directory.resolve("west")), sources);
-        east = new SecuredKafka(
+        west = SecuredBroker.startWithKafka(Files.createDirectory(directory.resolve("west")), sources);
+        east = SecuredBroker.startWithKafka(
                 Files.createDirectory(directory.resolve("east")), sources, "limits.max-batch-bytes=1048576");
         west.user("root", true);
         east.user("root", true);
         west.user("narrow", false);
         point("west", login(west));
         point("east", login(east));
-        point("narrow", west.client("PLAIN", "narrow", PASSWORD));
+        point("narrow", west.kafkaConfig("PLAIN", "narrow", PASSWORD));
         mirrors = east.admin().admin().mirrors();
     }
 
@@ -216,7 +216,7 @@ class LinkComparisonTest {
                             "--ca",
                             east.authorities().toString()));
             CliTool.Run run =
-                    CliTool.in(directory, "127.0.0.1:" + east.kafka.grpcPort()).run(words.toArray(String[]::new));
+                    CliTool.in(directory, "127.0.0.1:" + east.broker.grpcPort()).run(words.toArray(String[]::new));
             assertThat(run.exitCode()).as("%s: %s", command, run.err()).isZero();
         }
         assertThat(commandsForAnn(west.admin().admin().mirrors(), "east")).isEqualTo(commands);
@@ -242,8 +242,8 @@ class LinkComparisonTest {
         return SecuredBroker.rule("narrow", operation, Access.Kind.TOPIC, "open");
     }
 
-    private static Map<String, Object> login(SecuredKafka site) {
-        return site.client("PLAIN", "root", PASSWORD);
+    private static Map<String, Object> login(SecuredBroker site) {
+        return site.kafkaConfig("PLAIN", "root", PASSWORD);
     }
 
     private static void point(String source, Map<String, Object> login) throws IOException {
@@ -268,7 +268,7 @@ class LinkComparisonTest {
         }
     }
 
-    private static void commit(SecuredKafka site, String group, String topic, long offset) throws Exception {
+    private static void commit(SecuredBroker site, String group, String topic, long offset) throws Exception {
         try (Admin admin = Admin.create(login(site))) {
             admin.alterConsumerGroupOffsets(group, Map.of(new TopicPartition(topic, 0), new OffsetAndMetadata(offset)))
                     .all()
@@ -276,7 +276,7 @@ class LinkComparisonTest {
         }
     }
 
-    private static List<Long> take(ShareClients group, SecuredKafka site, int count) {
+    private static List<Long> take(ShareClients group, SecuredBroker site, int count) {
         try (var consumer = group.consumer(login(site))) {
             return ShareClients.take(consumer, count, AcknowledgeType.ACCEPT).stream()
                     .map(ConsumerRecord::offset)

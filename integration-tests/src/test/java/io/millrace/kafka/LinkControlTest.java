@@ -52,15 +52,15 @@ class LinkControlTest {
     private Path directory;
 
     private Path sources;
-    private KafkaBroker source;
+    private TestBroker source;
     private MillraceClient west;
 
     @BeforeEach
     void start() throws IOException {
-        source = KafkaBroker.start(directory.resolve("west"), SHARDS);
+        source = TestBroker.startWithKafka(directory.resolve("west"), SHARDS);
         sources = Files.createDirectory(directory.resolve("sources"));
         point("west", source);
-        west = connect(source.broker());
+        west = connect(source);
         west.admin().createTopic(NewTopic.of("orders", 2));
         send(west, 3);
         commit(west, 2);
@@ -142,8 +142,9 @@ class LinkControlTest {
 
     @Test
     void aLinkCopiesOnlyFromTheClusterThatItWasCreatedFor() throws IOException {
-        try (KafkaBroker target = KafkaBroker.start(directory.resolve("east"), SHARDS, "mirror.sources=" + sources);
-                MillraceClient east = connect(target.broker())) {
+        try (TestBroker target =
+                        TestBroker.startWithKafka(directory.resolve("east"), SHARDS, "mirror.sources=" + sources);
+                MillraceClient east = connect(target)) {
             Mirrors mirrors = east.admin().mirrors();
             point("self", target);
             assertThatThrownBy(() -> mirrors.create(NewLink.of("loop", "self").topics("*")))
@@ -172,7 +173,7 @@ class LinkControlTest {
 
     @Test
     void topicsBeyondTheLimitAreDescribedInPagesAndNamedByAFailover() throws Exception {
-        try (Admin admin = Admin.create(source.clientConfig())) {
+        try (Admin admin = Admin.create(source.kafkaConfig())) {
             admin.createTopics(IntStream.range(1_000, 2_010)
                             .mapToObj(i -> new org.apache.kafka.clients.admin.NewTopic("t" + i, 1, (short) 1))
                             .toList())
@@ -201,8 +202,8 @@ class LinkControlTest {
         }
     }
 
-    private void point(String name, KafkaBroker broker) throws IOException {
-        Files.writeString(sources.resolve(name + ".properties"), "bootstrap.servers=127.0.0.1:" + broker.port());
+    private void point(String name, TestBroker broker) throws IOException {
+        Files.writeString(sources.resolve(name + ".properties"), "bootstrap.servers=127.0.0.1:" + broker.kafkaPort());
     }
 
     private static MillraceClient connect(TestBroker broker) {

@@ -3,6 +3,7 @@ package io.millrace.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
 import io.millrace.client.QueueSettings;
@@ -39,12 +40,12 @@ import org.junit.jupiter.api.io.TempDir;
 final class LinkRequestsTest {
     private static final short VERSION = 12;
 
-    private static SecuredKafka secured;
+    private static SecuredBroker secured;
     private static Socket socket;
 
     @BeforeAll
     static void start(@TempDir Path directory) throws Exception {
-        secured = new SecuredKafka(directory);
+        secured = SecuredBroker.startWithKafka(directory);
         secured.user("mirror", false);
         for (String topic : List.of("open", "listed", "secret")) {
             secured.admin().admin().createTopic(NewTopic.of(topic, 1));
@@ -54,13 +55,13 @@ final class LinkRequestsTest {
         secured.admin().queues().create("secret-jobs", "open", true, unordered);
         secured.access()
                 .addRules(List.of(
-                        SecuredKafka.rule("mirror", Access.Operation.READ, Access.Kind.TOPIC, "open"),
-                        SecuredKafka.rule("mirror", Access.Operation.DESCRIBE, Access.Kind.TOPIC, "listed"),
-                        SecuredKafka.rule("mirror", Access.Operation.READ, Access.Kind.QUEUE, "open-jobs")));
-        socket = new Socket(InetAddress.getLoopbackAddress(), secured.kafka.port());
+                        SecuredBroker.rule("mirror", Access.Operation.READ, Access.Kind.TOPIC, "open"),
+                        SecuredBroker.rule("mirror", Access.Operation.DESCRIBE, Access.Kind.TOPIC, "listed"),
+                        SecuredBroker.rule("mirror", Access.Operation.READ, Access.Kind.QUEUE, "open-jobs")));
+        socket = new Socket(InetAddress.getLoopbackAddress(), secured.broker.kafkaPort());
         socket.setSoTimeout(60_000);
         String login = Base64.getEncoder()
-                .encodeToString(("\0mirror\0" + SecuredKafka.PASSWORD).getBytes(StandardCharsets.UTF_8));
+                .encodeToString(("\0mirror\0" + SecuredBroker.PASSWORD).getBytes(StandardCharsets.UTF_8));
         short handshake = ApiKeys.SASL_HANDSHAKE.id;
         short authenticate = ApiKeys.SASL_AUTHENTICATE.id;
         Requests.ask(socket, handshake, (short) 1, Requests.request(handshake, "{mechanism: 'PLAIN'}"));

@@ -3,6 +3,7 @@ package io.millrace.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.fixture.Reassigner;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,10 +24,10 @@ final class ListReassignmentsTest {
     @Test
     @Timeout(120)
     void listsAPartitionWhileItMoves(@TempDir Path directory) throws Exception {
-        try (KafkaBroker broker = KafkaBroker.start(directory, "storage.shards=2", "cluster.copy-rate=64KiB");
-                Admin admin = Admin.create(broker.clientConfig());
+        try (TestBroker broker = TestBroker.startWithKafka(directory, "storage.shards=2", "cluster.copy-rate=64KiB");
+                Admin admin = Admin.create(broker.kafkaConfig());
                 KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(
-                        broker.clientConfig(), new ByteArraySerializer(), new ByteArraySerializer())) {
+                        broker.kafkaConfig(), new ByteArraySerializer(), new ByteArraySerializer())) {
             admin.createTopics(List.of(new NewTopic("orders", 2, (short) 1)))
                     .all()
                     .get();

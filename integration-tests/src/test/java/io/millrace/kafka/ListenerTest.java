@@ -3,6 +3,7 @@ package io.millrace.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.testing.FreePorts;
 import io.millrace.testing.FullStage;
 import java.io.IOException;
@@ -43,9 +44,9 @@ class ListenerTest {
     @Test
     void eachListenerTellsItsOwnAddresses() throws Exception {
         int outside = FreePorts.take(1).get(0);
-        try (KafkaBroker broker = KafkaBroker.start(
+        try (TestBroker broker = TestBroker.startWithKafka(
                 directory, "kafka.outside-port=" + outside, "kafka.outside-advertised-host=localhost")) {
-            assertThat(address(broker.port())).isEqualTo("127.0.0.1:" + broker.port());
+            assertThat(address(broker.kafkaPort())).isEqualTo("127.0.0.1:" + broker.kafkaPort());
             assertThat(address(outside)).isEqualTo("localhost:" + outside);
         }
     }
@@ -58,7 +59,7 @@ class ListenerTest {
             names.add(found.group());
         }
         assertThat(names).hasSize(2);
-        try (KafkaBroker broker = KafkaBroker.start(directory)) {
+        try (TestBroker broker = TestBroker.startWithKafka(directory)) {
             for (String name : names) {
                 assertThat(broker.metric(name)).isZero();
             }
@@ -67,7 +68,7 @@ class ListenerTest {
 
     @Test
     void anAddressHasALimitOfConnections() throws Exception {
-        try (KafkaBroker broker = KafkaBroker.start(directory, "limits.connections-per-address=1")) {
+        try (TestBroker broker = TestBroker.startWithKafka(directory, "limits.connections-per-address=1")) {
             try (Socket first = awaitServed(broker);
                     Socket second = connect(broker)) {
                 assertThat(second.getInputStream().read()).isEqualTo(-1);
@@ -78,14 +79,14 @@ class ListenerTest {
     }
 
     /** The connection of the broker's warm-up, or one that was just closed, may still count. */
-    private static Socket awaitServed(KafkaBroker broker) {
+    private static Socket awaitServed(TestBroker broker) {
         return await().atMost(Duration.ofSeconds(30))
                 .pollInterval(Duration.ofMillis(20))
                 .ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> served(broker), socket -> true);
     }
 
-    private static Socket served(KafkaBroker broker) throws IOException {
+    private static Socket served(TestBroker broker) throws IOException {
         Socket socket = connect(broker);
         try {
             ask(socket);
@@ -96,8 +97,8 @@ class ListenerTest {
         }
     }
 
-    private static Socket connect(KafkaBroker broker) throws IOException {
-        Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.port());
+    private static Socket connect(TestBroker broker) throws IOException {
+        Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.kafkaPort());
         socket.setSoTimeout(10_000);
         return socket;
     }

@@ -3,6 +3,7 @@ package io.millrace.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.client.admin.Access;
 import io.millrace.testing.FullStage;
 import java.io.DataInputStream;
@@ -49,11 +50,11 @@ final class LoginTest {
     @TempDir
     static Path directory;
 
-    private static SecuredKafka secured;
+    private static SecuredBroker secured;
 
     @BeforeAll
     static void start() throws Exception {
-        secured = new SecuredKafka(directory);
+        secured = SecuredBroker.startWithKafka(directory);
         secured.user(ANN, true);
         secured.user("bob", false);
     }
@@ -72,13 +73,14 @@ final class LoginTest {
     @ParameterizedTest
     @ValueSource(strings = {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"})
     void aPasswordLogsIn(String mechanism) throws Exception {
-        assertThat(topics(secured.client(mechanism, ANN, SecuredKafka.PASSWORD)))
+        assertThat(topics(secured.kafkaConfig(mechanism, ANN, SecuredBroker.PASSWORD)))
                 .isNotNull();
-        assertThat(topics(secured.plainClient(mechanism, ANN, SecuredKafka.PASSWORD)))
+        assertThat(topics(secured.kafkaConfigWithoutTls(mechanism, ANN, SecuredBroker.PASSWORD)))
                 .as("without TLS on loopback")
                 .isNotNull();
         String[] refusals = {
-            refusal(secured.client(mechanism, ANN, "wrong")), refusal(secured.client(mechanism, "unknown", "wrong")),
+            refusal(secured.kafkaConfig(mechanism, ANN, "wrong")),
+            refusal(secured.kafkaConfig(mechanism, "unknown", "wrong")),
         };
         assertThat(refusals[0]).isEqualTo(refusals[1]).contains("Authentication failed: invalid user name");
     }
@@ -95,16 +97,19 @@ final class LoginTest {
     @Test
     void aTokenIsThePasswordOfAProgram() throws Exception {
         String token = secured.token("bob");
-        assertThat(topics(secured.client("PLAIN", "bob", token))).isNotNull();
-        assertThat(refusal(secured.client("PLAIN", ANN, token))).contains("Authentication failed: invalid user name");
+        assertThat(topics(secured.kafkaConfig("PLAIN", "bob", token))).isNotNull();
+        assertThat(refusal(secured.kafkaConfig("PLAIN", ANN, token)))
+                .contains("Authentication failed: invalid user name");
         secured.revoke(token);
-        assertThat(refusal(secured.client("PLAIN", "bob", token))).contains("Authentication failed: invalid user name");
+        assertThat(refusal(secured.kafkaConfig("PLAIN", "bob", token)))
+                .contains("Authentication failed: invalid user name");
     }
 
     @Test
     void aPasswordMayBeginAsATokenDoes() throws Exception {
         var unused = secured.access().createUser("liz", "mlr_is my password", List.of(), false);
-        assertThat(topics(secured.client("PLAIN", "liz", "mlr_is my password"))).isEmpty();
+        assertThat(topics(secured.kafkaConfig("PLAIN", "liz", "mlr_is my password")))
+                .isEmpty();
         assertThatThrownBy(() -> secured.access().changePassword("liz", secured.token("liz")))
                 .hasMessageContaining("the format of a token");
     }
@@ -112,23 +117,23 @@ final class LoginTest {
     @Test
     void aDisabledUserIsRefusedByEveryMechanism() throws Exception {
         secured.user("dan", false);
-        assertThat(topics(secured.client("PLAIN", "dan", SecuredKafka.PASSWORD)))
+        assertThat(topics(secured.kafkaConfig("PLAIN", "dan", SecuredBroker.PASSWORD)))
                 .isEmpty();
         var unused = secured.access().setDisabled("dan", true);
         for (String mechanism : List.of("PLAIN", "SCRAM-SHA-256")) {
-            assertThat(refusal(secured.client(mechanism, "dan", SecuredKafka.PASSWORD)))
+            assertThat(refusal(secured.kafkaConfig(mechanism, "dan", SecuredBroker.PASSWORD)))
                     .contains("Authentication failed: invalid user name");
         }
     }
 
     @Test
     void rulesApply() throws Exception {
-        try (Admin admin = Admin.create(secured.client("PLAIN", ANN, SecuredKafka.PASSWORD))) {
+        try (Admin admin = Admin.create(secured.kafkaConfig("PLAIN", ANN, SecuredBroker.PASSWORD))) {
             admin.createTopics(List.of(new NewTopic("orders", 1, (short) 1)))
                     .all()
                     .get(30, TimeUnit.SECONDS);
         }
-        Map<String, Object> config = secured.client("SCRAM-SHA-512", "bob", SecuredKafka.PASSWORD);
+        Map<String, Object> config = secured.kafkaConfig("SCRAM-SHA-512", "bob", SecuredBroker.PASSWORD);
         assertThat(topics(config)).isEmpty();
         config.put("max.block.ms", "30000");
         try (KafkaProducer<String, String> producer =
@@ -137,7 +142,7 @@ final class LoginTest {
             assertThatThrownBy(() -> producer.send(record).get(30, TimeUnit.SECONDS))
                     .hasCauseInstanceOf(TopicAuthorizationException.class);
             secured.access()
-                    .addRules(List.of(SecuredKafka.rule("bob", Access.Operation.WRITE, Access.Kind.TOPIC, "orders")));
+                    .addRules(List.of(SecuredBroker.rule("bob", Access.Operation.WRITE, Access.Kind.TOPIC, "orders")));
             assertThat(producer.send(record).get(30, TimeUnit.SECONDS).offset()).isZero();
         }
     }
@@ -146,7 +151,7 @@ final class LoginTest {
     @Test
     void aChangedPasswordEndsOpenConnections() throws Exception {
         secured.user("eve", true);
-        Map<String, Object> config = secured.client("SCRAM-SHA-256", "eve", SecuredKafka.PASSWORD);
+        Map<String, Object> config = secured.kafkaConfig("SCRAM-SHA-256", "eve", SecuredBroker.PASSWORD);
         config.put("fetch.max.wait.ms", "20000");
         try (Admin admin = Admin.create(config)) {
             admin.createTopics(List.of(new NewTopic("news", 1, (short) 1)))
@@ -192,7 +197,7 @@ final class LoginTest {
 
     @Test
     void aTokenNamesItsUser() throws Exception {
-        Map<String, Object> config = secured.client("OAUTHBEARER", "", "");
+        Map<String, Object> config = secured.kafkaConfig("OAUTHBEARER", "", "");
         config.put("sasl.login.callback.handler.class", Tokens.class.getName());
         Tokens.NEXT.set(secured.token("bob"));
         assertThat(topics(config)).isNotNull();
@@ -229,7 +234,7 @@ final class LoginTest {
     }
 
     private static Socket connect() throws IOException {
-        Socket socket = new Socket(InetAddress.getLoopbackAddress(), secured.kafka.port());
+        Socket socket = new Socket(InetAddress.getLoopbackAddress(), secured.broker.kafkaPort());
         socket.setSoTimeout(30_000);
         return socket;
     }
@@ -252,7 +257,7 @@ final class LoginTest {
                             .array());
             byte[] answer = in.readNBytes(in.readInt());
             assertThat(ByteBuffer.wrap(answer).getShort(4)).isZero();
-            byte[] login = ("\0" + ANN + "\0" + SecuredKafka.PASSWORD).getBytes(StandardCharsets.UTF_8);
+            byte[] login = ("\0" + ANN + "\0" + SecuredBroker.PASSWORD).getBytes(StandardCharsets.UTF_8);
             socket.getOutputStream()
                     .write(ByteBuffer.allocate(4 + login.length)
                             .putInt(login.length)

@@ -2,6 +2,7 @@ package io.millrace.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.testing.FullStage;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -43,12 +44,12 @@ class ManyPartitionsTest {
     @TempDir
     static Path directory;
 
-    private static KafkaBroker broker;
+    private static TestBroker broker;
 
     @BeforeAll
     static void start() throws Exception {
-        broker = KafkaBroker.start(directory);
-        try (Admin admin = Admin.create(broker.clientConfig())) {
+        broker = TestBroker.startWithKafka(directory);
+        try (Admin admin = Admin.create(broker.kafkaConfig())) {
             for (int topic = 0; topic < TOPICS; topic++) {
                 admin.createTopics(List.of(new NewTopic("many-" + topic, PARTITIONS, (short) 1)))
                         .all()
@@ -66,7 +67,7 @@ class ManyPartitionsTest {
     @Test
     void metadataOfAllTakesLessThan50Milliseconds() throws IOException {
         long shortest = Long.MAX_VALUE;
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.port())) {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.kafkaPort())) {
             DataInputStream in = new DataInputStream(socket.getInputStream());
             for (int i = 0; i < 100; i++) {
                 long begun = System.nanoTime();
@@ -95,12 +96,12 @@ class ManyPartitionsTest {
     void aConsumerReadsThousandsOfPartitions() {
         String topic = "many-0";
         try (KafkaProducer<Integer, Integer> producer =
-                new KafkaProducer<>(broker.clientConfig(), new IntegerSerializer(), new IntegerSerializer())) {
+                new KafkaProducer<>(broker.kafkaConfig(), new IntegerSerializer(), new IntegerSerializer())) {
             for (int partition = 0; partition < PARTITIONS; partition++) {
                 var unused = producer.send(new ProducerRecord<>(topic, partition, null, partition));
             }
         }
-        Map<String, Object> config = new HashMap<>(broker.clientConfig());
+        Map<String, Object> config = new HashMap<>(broker.kafkaConfig());
         config.put("auto.offset.reset", "none");
         try (KafkaConsumer<Integer, Integer> consumer =
                 new KafkaConsumer<>(config, new IntegerDeserializer(), new IntegerDeserializer())) {
@@ -120,7 +121,7 @@ class ManyPartitionsTest {
     /** One fetch reads 10,000 partitions. */
     @Test
     void partitionsBeyondTheLimitOfAFetchHaveTheirTurn() throws Exception {
-        try (Admin admin = Admin.create(broker.clientConfig())) {
+        try (Admin admin = Admin.create(broker.kafkaConfig())) {
             admin.createTopics(List.of(new NewTopic("last", 1, (short) 1)))
                     .all()
                     .get();
@@ -129,7 +130,7 @@ class ManyPartitionsTest {
         IntStream.range(0, TOPICS).forEach(topic -> request.topics().add(fetched("many-" + topic, PARTITIONS)));
         request.topics().add(fetched("last", 1));
 
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.port())) {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.kafkaPort())) {
             long highWatermark = -1;
             for (int i = 0; i < 3 && highWatermark < 0; i++) {
                 var response = (FetchResponseData) Requests.ask(socket, request.apiKey(), (short) 11, request);

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.millrace.broker.PreferredLeaders;
 import io.millrace.broker.fixture.Failures;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.client.Admin;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
@@ -48,8 +49,8 @@ import org.junit.jupiter.api.io.TempDir;
 class MirrorCopyTest {
     private static final ConditionFactory SOON = await().atMost(Duration.ofSeconds(90));
     private static VersionProxy proxy;
-    private static KafkaBroker source;
-    private static KafkaBroker mirror;
+    private static TestBroker source;
+    private static TestBroker mirror;
     private static MillraceClient sourceClient;
     private static MillraceClient mirrorClient;
     private static KafkaProducer<String, String> producer;
@@ -58,17 +59,17 @@ class MirrorCopyTest {
     static void start(@TempDir Path directory) throws IOException {
         int proxied = FreePorts.take(1).get(0);
         proxy = new VersionProxy(proxied);
-        source = KafkaBroker.start(
+        source = TestBroker.startWithKafka(
                 directory.resolve("source"),
                 "kafka.outside-port=" + proxied,
                 "kafka.outside-advertised-host=127.0.0.1",
                 "kafka.outside-advertised-port=" + proxy.port());
         Files.writeString(directory.resolve("proxied.properties"), "bootstrap.servers=127.0.0.1:" + proxy.port());
-        Files.writeString(directory.resolve("old.properties"), "bootstrap.servers=127.0.0.1:" + source.port());
-        mirror = KafkaBroker.start(directory.resolve("mirror"), "mirror.sources=" + directory);
+        Files.writeString(directory.resolve("old.properties"), "bootstrap.servers=127.0.0.1:" + source.kafkaPort());
+        mirror = TestBroker.startWithKafka(directory.resolve("mirror"), "mirror.sources=" + directory);
         sourceClient = Millrace.connect("127.0.0.1:" + source.grpcPort());
         mirrorClient = Millrace.connect("127.0.0.1:" + mirror.grpcPort());
-        producer = new KafkaProducer<>(source.clientConfig(), new StringSerializer(), new StringSerializer());
+        producer = new KafkaProducer<>(source.kafkaConfig(), new StringSerializer(), new StringSerializer());
     }
 
     @AfterAll
@@ -98,8 +99,7 @@ class MirrorCopyTest {
     }
 
     private static double metric(String name, String topic) {
-        return mirror.broker()
-                .metrics()
+        return mirror.metrics()
                 .lines()
                 .filter(line -> line.startsWith("millrace_mirror_" + name + "{") && line.contains('"' + topic + '"'))
                 .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
@@ -125,7 +125,7 @@ class MirrorCopyTest {
         TopicPartition partition = new TopicPartition(topic, 0);
         List<String> found = new ArrayList<>();
         try (var consumer =
-                new KafkaConsumer<>(mirror.clientConfig(), new StringDeserializer(), new StringDeserializer())) {
+                new KafkaConsumer<>(mirror.kafkaConfig(), new StringDeserializer(), new StringDeserializer())) {
             consumer.assign(List.of(partition));
             consumer.seekToBeginning(List.of(partition));
             long end = consumer.endOffsets(List.of(partition)).getOrDefault(partition, 0L);
@@ -139,7 +139,7 @@ class MirrorCopyTest {
     @Test
     void copiesCommittedRecordsAndFindsOneThatTheSourceHasErased() {
         link("orders", Map.of());
-        Map<String, Object> config = new HashMap<>(source.clientConfig());
+        Map<String, Object> config = new HashMap<>(source.kafkaConfig());
         config.put("transactional.id", "writer");
         try (var writer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
             writer.initTransactions();
@@ -178,7 +178,7 @@ class MirrorCopyTest {
                 .partitions()
                 .get(0)
                 .shard();
-        PreferredLeaders.depose(source.broker(), shard);
+        PreferredLeaders.depose(source, shard);
 
         assertThat(mirrors().verify("elected", "elected")).isEqualTo(new Mirrors.Comparison(2, List.of()));
     }
@@ -235,8 +235,8 @@ class MirrorCopyTest {
                 Map.entry(ApiKeys.DESCRIBE_ACLS, 2));
     }
 
-    private static KafkaConsumer<String, String> consumer(KafkaBroker broker, String group) {
-        Map<String, Object> config = new HashMap<>(broker.clientConfig());
+    private static KafkaConsumer<String, String> consumer(TestBroker broker, String group) {
+        Map<String, Object> config = new HashMap<>(broker.kafkaConfig());
         config.put("group.id", group);
         return new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
     }
@@ -275,7 +275,7 @@ class MirrorCopyTest {
         pause("again");
         sourceClient.admin().deleteTopic("again");
         sourceClient.admin().createTopic(NewTopic.of("again", 1));
-        try (var writer = new KafkaProducer<>(source.clientConfig(), new StringSerializer(), new StringSerializer())) {
+        try (var writer = new KafkaProducer<>(source.kafkaConfig(), new StringSerializer(), new StringSerializer())) {
             for (int i = 0; i < 2; i++) {
                 var unused = writer.send(new ProducerRecord<>("again", 0, "new", "value"));
                 writer.flush();

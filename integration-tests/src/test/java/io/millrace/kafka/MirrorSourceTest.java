@@ -54,7 +54,7 @@ import org.junit.jupiter.api.io.TempDir;
 class MirrorSourceTest {
     private static final String SECRET = "hunter2-secret";
     private static final SourcePartition ORDERS = new SourcePartition("orders", 0);
-    private static SecuredKafka broker;
+    private static SecuredBroker broker;
 
     @TempDir
     Path directory;
@@ -63,7 +63,7 @@ class MirrorSourceTest {
 
     @BeforeAll
     static void start(@TempDir Path data) throws Exception {
-        broker = new SecuredKafka(data);
+        broker = SecuredBroker.startWithKafka(data);
         broker.user("link", true);
         broker.user("stranger", false);
         try (Admin admin = Admin.create(login("PLAIN"));
@@ -101,7 +101,7 @@ class MirrorSourceTest {
     }
 
     private static Map<String, Object> login(String mechanism) {
-        return broker.client(mechanism, "link", SecuredBroker.PASSWORD);
+        return broker.kafkaConfig(mechanism, "link", SecuredBroker.PASSWORD);
     }
 
     private void write(Map<String, Object> values, String... changes) throws IOException {
@@ -176,7 +176,7 @@ class MirrorSourceTest {
 
     @Test
     void aRefusedLoginIsNamedAndACorrectedFileIsReadAgain() throws IOException {
-        write(broker.client("SCRAM-SHA-512", "link", SECRET));
+        write(broker.kafkaConfig("SCRAM-SHA-512", "link", SECRET));
         assertFails(ErrorCode.SOURCE_UNAVAILABLE, "refused the login");
 
         write(login("SCRAM-SHA-512"));
@@ -185,7 +185,7 @@ class MirrorSourceTest {
 
     @Test
     void aMissingRightIsNamed() throws IOException {
-        write(broker.client("PLAIN", "stranger", SecuredBroker.PASSWORD));
+        write(broker.kafkaConfig("PLAIN", "stranger", SecuredBroker.PASSWORD));
 
         assertThat(source.bounds(List.of(ORDERS)).problems().get(ORDERS)).contains("denied access");
     }
@@ -196,7 +196,7 @@ class MirrorSourceTest {
         write(login("PLAIN"), "bootstrap.servers", closed);
         assertFails(ErrorCode.SOURCE_UNAVAILABLE, "is unreachable at " + closed);
 
-        write(login("PLAIN"), "bootstrap.servers", closed + ",127.0.0.1:" + broker.kafka.port());
+        write(login("PLAIN"), "bootstrap.servers", closed + ",127.0.0.1:" + broker.broker.kafkaPort());
         assertThat(source.cluster().topics()).containsKey("orders");
 
         Map<String, Object> distrusting = login("PLAIN");
@@ -204,7 +204,7 @@ class MirrorSourceTest {
         write(distrusting);
         assertFails(ErrorCode.SOURCE_UNAVAILABLE, "failed the TLS handshake");
 
-        write(Map.of("bootstrap.servers", "127.0.0.1:" + broker.kafka.grpcPort()));
+        write(Map.of("bootstrap.servers", "127.0.0.1:" + broker.broker.grpcPort()));
         assertFails(ErrorCode.SOURCE_UNAVAILABLE, "security.protocol");
     }
 

@@ -2,6 +2,7 @@ package io.millrace.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.testing.FullStage;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,8 +19,8 @@ final class MissingLoginTest {
 
     @Test
     void theAuditLogNamesClientsWithoutALogin() throws Exception {
-        try (KafkaBroker broker = KafkaBroker.start(directory, "security=brokers", "audit.file=audit.log");
-                Admin admin = Admin.create(broker.clientConfig())) {
+        try (TestBroker broker = TestBroker.startWithKafka(directory, "security=brokers", "audit.file=audit.log");
+                Admin admin = Admin.create(broker.kafkaConfig())) {
             assertThat(admin.listTopics().names().get(30, TimeUnit.SECONDS)).isEmpty();
             assertThat(Files.readString(directory.resolve("audit.log")))
                     .contains(

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.client.admin.Access;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
@@ -45,11 +46,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @FullStage
 final class NamespaceTest {
-    private static SecuredKafka secured;
+    private static SecuredBroker secured;
 
     @BeforeAll
     static void start(@TempDir Path directory) throws Exception {
-        secured = new SecuredKafka(directory);
+        secured = SecuredBroker.startWithKafka(directory);
         secured.admin().namespaces().create("acme");
         secured.user("ann", true);
         secured.user("shop", true);
@@ -62,7 +63,7 @@ final class NamespaceTest {
     }
 
     private static Map<String, Object> of(String user) {
-        return secured.client("PLAIN", user, SecuredKafka.PASSWORD);
+        return secured.kafkaConfig("PLAIN", user, SecuredBroker.PASSWORD);
     }
 
     private static <T> T get(KafkaFuture<T> future) throws Exception {

@@ -2,6 +2,7 @@ package io.millrace.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.testing.FullStage;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -19,14 +20,14 @@ final class PendingLoginsTest {
 
     @Test
     void closesTheOldestConnectionsWithoutALogin() throws Exception {
-        try (SecuredKafka secured = new SecuredKafka(directory, "limits.connections-without-login=2")) {
+        try (SecuredBroker secured = SecuredBroker.startWithKafka(directory, "limits.connections-without-login=2")) {
             secured.user("ann", true);
             InetAddress loopback = InetAddress.getLoopbackAddress();
-            try (Admin ann = Admin.create(secured.client("PLAIN", "ann", SecuredKafka.PASSWORD))) {
+            try (Admin ann = Admin.create(secured.kafkaConfig("PLAIN", "ann", SecuredBroker.PASSWORD))) {
                 assertThat(ann.listTopics().names().get(30, TimeUnit.SECONDS)).isEmpty();
-                try (Socket oldest = new Socket(loopback, secured.kafka.port());
-                        Socket second = new Socket(loopback, secured.kafka.port());
-                        Socket third = new Socket(loopback, secured.kafka.port())) {
+                try (Socket oldest = new Socket(loopback, secured.broker.kafkaPort());
+                        Socket second = new Socket(loopback, secured.broker.kafkaPort());
+                        Socket third = new Socket(loopback, secured.broker.kafkaPort())) {
                     oldest.setSoTimeout(5_000); // earlier than the ten seconds after which it would be closed anyway
                     assertThat(oldest.getInputStream().read()).isEqualTo(-1);
                     assertThat(second.isConnected() && third.isConnected()).isTrue();

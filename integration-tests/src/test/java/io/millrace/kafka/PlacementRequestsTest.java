@@ -42,7 +42,7 @@ final class PlacementRequestsTest {
     @Test
     void acceptsOnlyTheCurrentPlacement(@Shared TestBroker shared, @UniqueName String name) throws Exception {
         TopicPartition partition = new TopicPartition(name, 0);
-        try (Admin admin = Admin.create(new KafkaBroker(shared).clientConfig())) {
+        try (Admin admin = Admin.create(shared.kafkaConfig())) {
             admin.createTopics(List.of(new NewTopic(name, 1, (short) 1))).all().get();
 
             reassign(admin, partition, 1).get();
@@ -82,7 +82,7 @@ final class PlacementRequestsTest {
 
     @Test
     void aThrottleCanBeClearedButNotSet(@Shared TestBroker shared) throws Exception {
-        try (Admin admin = Admin.create(new KafkaBroker(shared).clientConfig())) {
+        try (Admin admin = Admin.create(shared.kafkaConfig())) {
             for (String broker : List.of("1", "")) {
                 throttle(admin, broker, AlterConfigOp.OpType.DELETE).get();
                 assertThatThrownBy(throttle(admin, broker, AlterConfigOp.OpType.SET)::get)
@@ -100,7 +100,7 @@ final class PlacementRequestsTest {
 
     @Test
     void delegationTokensAreDisabled(@Shared TestBroker shared) {
-        try (Admin admin = Admin.create(new KafkaBroker(shared).clientConfig())) {
+        try (Admin admin = Admin.create(shared.kafkaConfig())) {
             assertThatThrownBy(admin.createDelegationToken().delegationToken()::get)
                     .hasCauseInstanceOf(DelegationTokenDisabledException.class);
         }
@@ -108,7 +108,7 @@ final class PlacementRequestsTest {
 
     @Test
     void aCreatedTopicHasNoErrorMessage(@Shared TestBroker shared, @UniqueName String name) throws Exception {
-        try (var connection = new GroupConnection(new KafkaBroker(shared))) {
+        try (var connection = new GroupConnection(shared)) {
             var response = (CreateTopicsResponseData) connection.ask(
                     3,
                     Requests.request(
@@ -123,7 +123,7 @@ final class PlacementRequestsTest {
             throws Exception {
         cluster.createTopic(1, name, 1);
         TopicPartition partition = new TopicPartition(name, 0);
-        var clients = new TransactionClients(new KafkaBroker(cluster.broker(1)).clientConfig());
+        var clients = new TransactionClients(cluster.broker(1).kafkaConfig());
         try (Admin admin = Admin.create(clients.config());
                 var open = clients.producer(name, 600_000)) {
             TransactionClients.begin(open, name, "open");

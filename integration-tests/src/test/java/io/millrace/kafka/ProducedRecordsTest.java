@@ -47,12 +47,12 @@ class ProducedRecordsTest {
     private static final int BASE_TIMESTAMP = 27;
     private static final int RECORD_COUNT = 57;
 
-    private static KafkaBroker broker;
+    private static TestBroker broker;
 
     @BeforeAll
     static void borrow(@Shared TestBroker shared) throws Exception {
-        broker = new KafkaBroker(shared);
-        try (Admin admin = Admin.create(broker.clientConfig())) {
+        broker = shared;
+        try (Admin admin = Admin.create(broker.kafkaConfig())) {
             admin.createTopics(Stream.concat(
                                     Stream.of("malformed", "times", "order", "large")
                                             .map(ProducedRecordsTest::topic),
@@ -199,7 +199,7 @@ class ProducedRecordsTest {
     }
 
     private static ApiMessage send(ApiKeys api, int version, ApiMessage request) throws IOException {
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.port())) {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.kafkaPort())) {
             return Requests.ask(socket, api.id, (short) version, request);
         }
     }

@@ -7,6 +7,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Grant;
 import io.millrace.broker.admission.Lane;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.kafka.batch.KafkaRecords;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.Compression;
@@ -54,14 +55,14 @@ class RequestMemoryTest {
     @TempDir
     static Path directory;
 
-    private static KafkaBroker broker;
+    private static TestBroker broker;
     private static Admission admission;
 
     private final List<Socket> sockets = new ArrayList<>();
 
     @BeforeAll
     static void start() throws Exception {
-        broker = KafkaBroker.start(
+        broker = TestBroker.startWithKafka(
                 directory, "limits.stall-time=20s", "limits.bytes-in-flight=51MiB", "kafka.max-request-bytes=64MiB");
         admission = broker.core().admission();
     }
@@ -83,7 +84,7 @@ class RequestMemoryTest {
     }
 
     private Socket connect() throws IOException {
-        Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.port());
+        Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.kafkaPort());
         socket.setSoTimeout(15_000);
         sockets.add(socket);
         return socket;

@@ -37,10 +37,9 @@ final class ResetToStartTest {
     private static final Map<String, String> EXPIRING = Map.of("retention.ms", "3600000");
 
     @Test
-    void onlyAResetFollowsTheLogStart(@Shared TestBroker shared, @UniqueName String name) throws Exception {
-        KafkaBroker broker = new KafkaBroker(shared);
+    void onlyAResetFollowsTheLogStart(@Shared TestBroker broker, @UniqueName String name) throws Exception {
         TopicPartition partition = new TopicPartition(name, 0);
-        try (Admin admin = Admin.create(broker.clientConfig());
+        try (Admin admin = Admin.create(broker.kafkaConfig());
                 var connection = new GroupConnection(broker)) {
             create(admin, name, 1, EXPIRING);
             assertThat(connection.commit(outsider("caught-up"), name, 0)).isEqualTo(Errors.NONE);
@@ -69,10 +68,9 @@ final class ResetToStartTest {
     }
 
     @Test
-    void aResetFollowsTheRetention(@Shared TestBroker shared, @UniqueName String name) throws Exception {
-        KafkaBroker broker = new KafkaBroker(shared);
+    void aResetFollowsTheRetention(@Shared TestBroker broker, @UniqueName String name) throws Exception {
         TopicPartition partition = new TopicPartition(name, 0);
-        try (Admin admin = Admin.create(broker.clientConfig());
+        try (Admin admin = Admin.create(broker.kafkaConfig());
                 var connection = new GroupConnection(broker)) {
             create(admin, name, 1, EXPIRING);
             send(broker, name, 1);
@@ -94,8 +92,8 @@ final class ResetToStartTest {
 
     @Test
     void theCoordinatorNeedNotLeadThePartitions(@Shared TestCluster cluster, @UniqueName String name) throws Exception {
-        KafkaBroker broker = new KafkaBroker(cluster.broker(1));
-        try (Admin admin = Admin.create(broker.clientConfig())) {
+        TestBroker broker = cluster.broker(1);
+        try (Admin admin = Admin.create(broker.kafkaConfig())) {
             create(admin, name, 6, EXPIRING);
             send(broker, name, 6);
             admin.alterConsumerGroupOffsets(name, offsets(name, 0)).all().get();
@@ -126,9 +124,8 @@ final class ResetToStartTest {
     }
 
     /** Writes ten records to each partition. */
-    private static void send(KafkaBroker broker, String topic, int partitions) {
-        try (var producer =
-                new KafkaProducer<>(broker.clientConfig(), new StringSerializer(), new StringSerializer())) {
+    private static void send(TestBroker broker, String topic, int partitions) {
+        try (var producer = new KafkaProducer<>(broker.kafkaConfig(), new StringSerializer(), new StringSerializer())) {
             for (int i = 0; i < 10 * partitions; i++) {
                 var unused = producer.send(new ProducerRecord<>(topic, i % partitions, "k", "v"));
             }
@@ -141,7 +138,7 @@ final class ResetToStartTest {
                 .get();
     }
 
-    private static void resetWithMillrace(KafkaBroker broker, String group, String topic) {
+    private static void resetWithMillrace(TestBroker broker, String group, String topic) {
         ManagedChannel channel = ManagedChannelBuilder.forAddress("127.0.0.1", broker.grpcPort())
                 .usePlaintext()
                 .build();

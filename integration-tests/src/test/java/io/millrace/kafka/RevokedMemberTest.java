@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.client.admin.Access;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
@@ -39,13 +40,13 @@ final class RevokedMemberTest {
     @TempDir
     static Path directory;
 
-    private static SecuredKafka secured;
+    private static SecuredBroker secured;
 
     @BeforeAll
     static void start() throws Exception {
-        secured = new SecuredKafka(directory);
+        secured = SecuredBroker.startWithKafka(directory);
         secured.user("ann", true);
-        try (Admin admin = Admin.create(secured.client("PLAIN", "ann", SecuredKafka.PASSWORD))) {
+        try (Admin admin = Admin.create(secured.kafkaConfig("PLAIN", "ann", SecuredBroker.PASSWORD))) {
             admin.createTopics(List.of(new NewTopic("orders", 2, (short) 1)))
                     .all()
                     .get(30, TimeUnit.SECONDS);
@@ -58,7 +59,7 @@ final class RevokedMemberTest {
     }
 
     private static KafkaConsumer<String, String> member(String user, String group) {
-        Map<String, Object> config = secured.client("SCRAM-SHA-256", user, SecuredKafka.PASSWORD);
+        Map<String, Object> config = secured.kafkaConfig("SCRAM-SHA-256", user, SecuredBroker.PASSWORD);
         config.put("group.id", group);
         config.put("session.timeout.ms", Long.toString(SESSION.toMillis()));
         config.put("heartbeat.interval.ms", "300");
@@ -103,12 +104,12 @@ final class RevokedMemberTest {
     @Test
     void theConsumerProtocolAssignsAndShowsOnlyPermittedTopics() throws Exception {
         secured.user("kim", false);
-        var inGroup = SecuredKafka.rule("kim", Access.Operation.READ, Access.Kind.GROUP, "hidden");
+        var inGroup = SecuredBroker.rule("kim", Access.Operation.READ, Access.Kind.GROUP, "hidden");
         secured.access()
-                .addRules(
-                        List.of(inGroup, SecuredKafka.rule("kim", Access.Operation.READ, Access.Kind.TOPIC, "orders")));
-        Map<String, Object> ann = secured.client("PLAIN", "ann", SecuredKafka.PASSWORD);
-        Map<String, Object> kim = secured.client("PLAIN", "kim", SecuredKafka.PASSWORD);
+                .addRules(List.of(
+                        inGroup, SecuredBroker.rule("kim", Access.Operation.READ, Access.Kind.TOPIC, "orders")));
+        Map<String, Object> ann = secured.kafkaConfig("PLAIN", "ann", SecuredBroker.PASSWORD);
+        Map<String, Object> kim = secured.kafkaConfig("PLAIN", "kim", SecuredBroker.PASSWORD);
         kim.putAll(PolledConsumers.CONSUMER);
         try (Admin admin = Admin.create(ann);
                 Admin limited = Admin.create(kim);
@@ -136,16 +137,16 @@ final class RevokedMemberTest {
     @Test
     void aShareConsumerNeedsToReadItsGroupAndItsTopic() throws Exception {
         secured.user("sam", false);
-        Map<String, Object> sam = secured.client("PLAIN", "sam", SecuredKafka.PASSWORD);
-        try (var group = new ShareClients(secured.client("PLAIN", "ann", SecuredKafka.PASSWORD), 1);
+        Map<String, Object> sam = secured.kafkaConfig("PLAIN", "sam", SecuredBroker.PASSWORD);
+        try (var group = new ShareClients(secured.kafkaConfig("PLAIN", "ann", SecuredBroker.PASSWORD), 1);
                 Admin limited = Admin.create(sam)) {
             group.send(1);
             secured.access()
                     .addRules(List.of(
-                            SecuredKafka.rule("sam", Access.Operation.DESCRIBE, Access.Kind.TOPIC, group.name)));
+                            SecuredBroker.rule("sam", Access.Operation.DESCRIBE, Access.Kind.TOPIC, group.name)));
             assertRefused(group.consumer(sam), GroupAuthorizationException.class);
             secured.access()
-                    .addRules(List.of(SecuredKafka.rule("sam", Access.Operation.READ, Access.Kind.GROUP, group.name)));
+                    .addRules(List.of(SecuredBroker.rule("sam", Access.Operation.READ, Access.Kind.GROUP, group.name)));
             assertRefused(group.consumer(sam), TopicAuthorizationException.class);
             assertThatThrownBy(() -> limited.describeConfigs(
                                     List.of(new ConfigResource(ConfigResource.Type.GROUP, group.name)))
@@ -153,7 +154,7 @@ final class RevokedMemberTest {
                             .get())
                     .hasCauseInstanceOf(GroupAuthorizationException.class);
 
-            var read = List.of(SecuredKafka.rule("sam", Access.Operation.READ, Access.Kind.TOPIC, group.name));
+            var read = List.of(SecuredBroker.rule("sam", Access.Operation.READ, Access.Kind.TOPIC, group.name));
             secured.access().addRules(read);
             var consumer = group.consumer(sam);
             ShareClients.take(consumer, 1, AcknowledgeType.ACCEPT);
@@ -166,8 +167,8 @@ final class RevokedMemberTest {
     void anAbortNeedsToAlterTheCluster() throws Exception {
         secured.user("tom", false);
         secured.access()
-                .addRules(List.of(SecuredKafka.rule("tom", Access.Operation.ALL, Access.Kind.NAMESPACE, "default")));
-        try (Admin tom = Admin.create(secured.client("PLAIN", "tom", SecuredKafka.PASSWORD))) {
+                .addRules(List.of(SecuredBroker.rule("tom", Access.Operation.ALL, Access.Kind.NAMESPACE, "default")));
+        try (Admin tom = Admin.create(secured.kafkaConfig("PLAIN", "tom", SecuredBroker.PASSWORD))) {
             tom.createTopics(List.of(new NewTopic("stuck", 1, (short) 1))).all().get();
             var abort = new AbortTransactionSpec(new TopicPartition("stuck", 0), 1, (short) 0, 0);
             assertThatThrownBy(() -> tom.abortTransaction(abort).all().get())
@@ -196,13 +197,13 @@ final class RevokedMemberTest {
     void aMemberLeavesWithItsRule() throws Exception {
         secured.user("bob", false);
         secured.access()
-                .addRules(List.of(SecuredKafka.rule("bob", Access.Operation.READ, Access.Kind.TOPIC, "orders")));
+                .addRules(List.of(SecuredBroker.rule("bob", Access.Operation.READ, Access.Kind.TOPIC, "orders")));
         secured.access()
-                .addRules(List.of(SecuredKafka.rule("bob", Access.Operation.READ, Access.Kind.GROUP, "of-bob")));
+                .addRules(List.of(SecuredBroker.rule("bob", Access.Operation.READ, Access.Kind.GROUP, "of-bob")));
         takesOver(
                 "bob",
                 () -> secured.access()
-                        .removeRules(
-                                List.of(SecuredKafka.rule("bob", Access.Operation.READ, Access.Kind.GROUP, "of-bob"))));
+                        .removeRules(List.of(
+                                SecuredBroker.rule("bob", Access.Operation.READ, Access.Kind.GROUP, "of-bob"))));
     }
 }

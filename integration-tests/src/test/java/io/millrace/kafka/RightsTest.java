@@ -2,6 +2,7 @@ package io.millrace.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.testing.FullStage;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -72,7 +73,7 @@ final class RightsTest {
     @TempDir
     static Path directory;
 
-    private static SecuredKafka secured;
+    private static SecuredBroker secured;
     private static String secretId;
 
     private static Map<Integer, String> byName() {
@@ -142,11 +143,11 @@ final class RightsTest {
 
     @BeforeAll
     static void start() throws Exception {
-        secured = new SecuredKafka(directory);
+        secured = SecuredBroker.startWithKafka(directory);
         secured.user("ann", true);
         secured.user("eve", false);
         secured.user("secret", false);
-        try (Admin admin = Admin.create(secured.client("PLAIN", "ann", SecuredKafka.PASSWORD))) {
+        try (Admin admin = Admin.create(secured.kafkaConfig("PLAIN", "ann", SecuredBroker.PASSWORD))) {
             secretId = admin.createTopics(List.of(new NewTopic("secret", 1, (short) 1)))
                     .topicId("secret")
                     .get(30, TimeUnit.SECONDS)
@@ -168,11 +169,11 @@ final class RightsTest {
     }
 
     private static Socket connect(String user) throws Exception {
-        Socket socket = new Socket(InetAddress.getLoopbackAddress(), secured.kafka.port());
+        Socket socket = new Socket(InetAddress.getLoopbackAddress(), secured.broker.kafkaPort());
         socket.setSoTimeout(30_000);
         var unused = Requests.ask(socket, HANDSHAKE, (short) 1, Requests.request(HANDSHAKE, "{mechanism: 'PLAIN'}"));
         String login = Base64.getEncoder()
-                .encodeToString(("\0" + user + "\0" + SecuredKafka.PASSWORD).getBytes(StandardCharsets.UTF_8));
+                .encodeToString(("\0" + user + "\0" + SecuredBroker.PASSWORD).getBytes(StandardCharsets.UTF_8));
         assertThat(Requests.ask(
                                 socket,
                                 AUTHENTICATE,
@@ -185,7 +186,7 @@ final class RightsTest {
 
     /** Returns the highest version of each API. */
     private static Map<Integer, Short> announced() throws Exception {
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), secured.kafka.port())) {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), secured.broker.kafkaPort())) {
             ApiMessage answer = Requests.ask(socket, API_VERSIONS, (short) 0, Requests.request(API_VERSIONS, "{}"));
             Map<Integer, Short> versions = new TreeMap<>();
             ((ApiVersionsResponseData) answer)

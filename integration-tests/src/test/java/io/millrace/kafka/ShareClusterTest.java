@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.millrace.broker.fixture.Reassigner;
 import io.millrace.broker.fixture.Shared;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
@@ -59,14 +60,14 @@ class ShareClusterTest {
 
     @Test
     void aShareGroupFollowsItsPartitionAndItsSlotToOtherShards(@TempDir Path directory) throws Exception {
-        try (var broker = KafkaBroker.start(directory, "storage.shards=2");
-                var group = new ShareClients(broker.clientConfig(), 1)) {
+        try (var broker = TestBroker.startWithKafka(directory, "storage.shards=2");
+                var group = new ShareClients(broker.kafkaConfig(), 1)) {
             group.set("share.record.lock.duration.ms", "3000");
             group.set("share.delivery.count.limit", "1000");
             group.send(200);
             var consumer = group.consumer();
             var held = ShareClients.poll(consumer);
-            Reassigner reassigner = new Reassigner(broker.broker());
+            Reassigner reassigner = new Reassigner(broker);
             reassigner.move(group.name, 0);
             reassigner.moveSlot(group.name);
 

@@ -42,11 +42,11 @@ import org.junit.jupiter.api.Test;
 /** Share groups with Kafka's share consumer and admin client. */
 @FullStage
 class ShareGroupClientTest {
-    private static KafkaBroker broker;
+    private static TestBroker broker;
 
     @BeforeAll
     static void borrow(@Shared TestBroker shared) {
-        broker = new KafkaBroker(shared);
+        broker = shared;
     }
 
     private static QueueAdmin queues() {
@@ -61,7 +61,7 @@ class ShareGroupClientTest {
 
     @Test
     void consumersShareThePartitionsAndEachRecordArrivesOnce() throws Exception {
-        try (var group = new ShareClients(broker.clientConfig(), 2)) {
+        try (var group = new ShareClients(broker.kafkaConfig(), 2)) {
             group.set("share.record.lock.duration.ms", "600000");
             group.send(400);
             var first = group.consumer();
@@ -71,8 +71,7 @@ class ShareGroupClientTest {
             // The lag is not exact while a consumer fetches ahead.
             await().atMost(PATIENCE).untilAsserted(() -> {
                 assertThat(group.lag()).isEqualTo(400L - others.size());
-                var described = broker.broker()
-                        .groups()
+                var described = broker.groups()
                         .describeGroup(DescribeGroupRequest.newBuilder()
                                 .setGroup(group.name)
                                 .build());
@@ -91,7 +90,7 @@ class ShareGroupClientTest {
             var request = ListConsumersRequest.newBuilder()
                     .setQueue(queuesOf(group).get(0).queue().name())
                     .build();
-            assertThat(QueueServiceGrpc.newBlockingStub(broker.broker().channel())
+            assertThat(QueueServiceGrpc.newBlockingStub(broker.channel())
                             .listConsumers(request)
                             .getConsumersList())
                     .anySatisfy(one -> {
@@ -127,7 +126,7 @@ class ShareGroupClientTest {
 
     @Test
     void aRecordDiesAfterFiveDeliveriesOrARejection() throws Exception {
-        try (var group = new ShareClients(broker.clientConfig(), 1)) {
+        try (var group = new ShareClients(broker.kafkaConfig(), 1)) {
             group.send(1);
             var closed = group.consumer();
             poll(closed);
@@ -152,7 +151,7 @@ class ShareGroupClientTest {
 
     @Test
     void aLockCanBeRenewed() throws Exception {
-        try (var group = new ShareClients(broker.clientConfig(), 1)) {
+        try (var group = new ShareClients(broker.kafkaConfig(), 1)) {
             group.send(1);
             var slow = group.consumer();
             take(slow, 1, RENEW);
@@ -163,8 +162,8 @@ class ShareGroupClientTest {
 
     @Test
     void aNewGroupStartsAtTheEndAndReceivesOnlyCommittedRecords() throws Exception {
-        try (var group = new ShareClients(broker.clientConfig(), 1);
-                var producer = new TransactionClients(broker.clientConfig()).producer(group.name)) {
+        try (var group = new ShareClients(broker.kafkaConfig(), 1);
+                var producer = new TransactionClients(broker.kafkaConfig()).producer(group.name)) {
             group.set("share.auto.offset.reset", null);
             group.set(ConfigResource.Type.TOPIC, "message.timestamp.type", "LogAppendTime");
             group.send(3);
@@ -188,7 +187,7 @@ class ShareGroupClientTest {
 
     @Test
     void offsetsAreResetAndDeletedOnlyInAnEmptyGroup() throws Exception {
-        try (var group = new ShareClients(broker.clientConfig(), 1)) {
+        try (var group = new ShareClients(broker.kafkaConfig(), 1)) {
             group.send(10);
             group.reset(0, 4);
             assertThat(take(group.consumer(), 6, REJECT)).hasSize(6).allMatch(one -> one.offset() >= 4);
@@ -222,7 +221,7 @@ class ShareGroupClientTest {
 
     @Test
     void groupConfigsAreCheckedAndReadBack() throws Exception {
-        try (var group = new ShareClients(broker.clientConfig(), 1)) {
+        try (var group = new ShareClients(broker.kafkaConfig(), 1)) {
             assertThat(group.get("share.auto.offset.reset").source())
                     .isEqualTo(ConfigEntry.ConfigSource.DYNAMIC_GROUP_CONFIG);
             group.set("consumer.session.timeout.ms", "50000");

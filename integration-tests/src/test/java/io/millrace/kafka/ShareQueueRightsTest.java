@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.admin.Access;
@@ -29,17 +30,17 @@ import org.junit.jupiter.api.io.TempDir;
 class ShareQueueRightsTest {
     @Test
     void noQueueLeadsToTheTopic(@TempDir Path directory) throws Exception {
-        try (SecuredKafka secured = new SecuredKafka(directory, "amqp.port=0", "amqp.management-port=0")) {
+        try (SecuredBroker secured = SecuredBroker.startWithKafka(directory, "amqp.port=0", "amqp.management-port=0")) {
             secured.user("root", true);
             secured.user("bob", false);
-            try (var group = new ShareClients(secured.client("PLAIN", "root", SecuredKafka.PASSWORD), 1);
+            try (var group = new ShareClients(secured.kafkaConfig("PLAIN", "root", SecuredBroker.PASSWORD), 1);
                     MillraceClient bob = secured.connect("", secured.token("bob"));
                     Connection amqp = connect(secured)) {
                 group.send(1);
                 group.reset(0, 0);
                 secured.access()
                         .addRules(List.of(
-                                SecuredKafka.rule("bob", Access.Operation.ALL, Access.Kind.NAMESPACE, "default")));
+                                SecuredBroker.rule("bob", Access.Operation.ALL, Access.Kind.NAMESPACE, "default")));
                 String queue = bob.queues().list().get(0).name();
                 assertThat(managedQueues(secured)).contains(queue);
                 secured.access()
@@ -61,8 +62,8 @@ class ShareQueueRightsTest {
         }
     }
 
-    private static String managedQueues(SecuredKafka secured) throws Exception {
-        byte[] login = ("bob:" + SecuredKafka.PASSWORD).getBytes(StandardCharsets.UTF_8);
+    private static String managedQueues(SecuredBroker secured) throws Exception {
+        byte[] login = ("bob:" + SecuredBroker.PASSWORD).getBytes(StandardCharsets.UTF_8);
         HttpRequest request = HttpRequest.newBuilder(
                         URI.create("https://127.0.0.1:" + secured.broker.port("management") + "/api/queues"))
                 .header("Authorization", "Basic " + Base64.getEncoder().encodeToString(login))
@@ -74,11 +75,11 @@ class ShareQueueRightsTest {
                 .body();
     }
 
-    private static Connection connect(SecuredKafka secured) throws Exception {
+    private static Connection connect(SecuredBroker secured) throws Exception {
         ConnectionFactory factory = new ConnectionFactory();
         factory.setPort(secured.broker.port("amqp"));
         factory.setUsername("bob");
-        factory.setPassword(SecuredKafka.PASSWORD);
+        factory.setPassword(SecuredBroker.PASSWORD);
         factory.useSslProtocol(secured.sslContext(null));
         return factory.newConnection();
     }

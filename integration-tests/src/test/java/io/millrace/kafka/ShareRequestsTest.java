@@ -46,11 +46,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Single requests of share groups, including those that Kafka's clients do not send. */
 @FullStage
 class ShareRequestsTest {
-    private static KafkaBroker broker;
+    private static TestBroker broker;
 
     @BeforeAll
     static void borrow(@Shared TestBroker shared) {
-        broker = new KafkaBroker(shared);
+        broker = shared;
     }
 
     private static ShareFetchRequestData request(String group, String member, int epoch) {
@@ -99,7 +99,7 @@ class ShareRequestsTest {
 
     @Test
     void aSessionChecksItsEpochsAndAcknowledgements() throws Exception {
-        try (var group = new ShareClients(broker.clientConfig(), 2);
+        try (var group = new ShareClients(broker.kafkaConfig(), 2);
                 var next = new GroupConnection(broker)) {
             group.send(6);
             try (var connection = new GroupConnection(broker)) {
@@ -141,7 +141,7 @@ class ShareRequestsTest {
 
     @Test
     void aSessionContinuesOnAnotherConnectionUntilItsOwnCloses() throws Exception {
-        try (var group = new ShareClients(broker.clientConfig(), 1);
+        try (var group = new ShareClients(broker.kafkaConfig(), 1);
                 var other = new GroupConnection(broker)) {
             group.send(3);
             group.reset(0, 0);
@@ -164,7 +164,7 @@ class ShareRequestsTest {
 
     @Test
     void anExpiredLockPassesItsRecordToAnotherSession() throws Exception {
-        try (var group = new ShareClients(broker.clientConfig(), 1);
+        try (var group = new ShareClients(broker.kafkaConfig(), 1);
                 var slow = new GroupConnection(broker);
                 var next = new GroupConnection(broker)) {
             group.send(1);
@@ -183,7 +183,7 @@ class ShareRequestsTest {
     /** Kafka's client cannot be the holder here, because its background thread may fetch the record again. */
     @Test
     void locksEndWithTheirFeed() throws Exception {
-        try (var group = new ShareClients(broker.clientConfig(), 1);
+        try (var group = new ShareClients(broker.kafkaConfig(), 1);
                 var holder = new GroupConnection(broker);
                 var next = new GroupConnection(broker)) {
             group.set("share.record.lock.duration.ms", "3600000");
@@ -207,7 +207,7 @@ class ShareRequestsTest {
 
     @Test
     void aRecordThatCrashesItsConsumersDiesAlone() throws Exception {
-        try (var group = new ShareClients(broker.clientConfig(), 1)) {
+        try (var group = new ShareClients(broker.kafkaConfig(), 1)) {
             group.set("share.delivery.count.limit", "3");
             group.send(2);
             group.reset(0, 0);
@@ -224,10 +224,10 @@ class ShareRequestsTest {
     @ParameterizedTest
     @CsvSource({"1, 1, 60", "500, 600000, 30"})
     void topicsAndPartitionsTakeTurns(int maxRecords, int valueBytes, int backlog) throws Exception {
-        try (var group = new ShareClients(broker.clientConfig(), 2);
-                var other = new ShareClients(broker.clientConfig(), 2);
+        try (var group = new ShareClients(broker.kafkaConfig(), 2);
+                var other = new ShareClients(broker.kafkaConfig(), 2);
                 var producer =
-                        new KafkaProducer<>(broker.clientConfig(), new StringSerializer(), new StringSerializer());
+                        new KafkaProducer<>(broker.kafkaConfig(), new StringSerializer(), new StringSerializer());
                 var connection = new GroupConnection(broker)) {
             ShareFetchRequestData fetch =
                     request(group.name, "m", 0).setMaxRecords(maxRecords).setMaxWaitMs(30_000);
@@ -271,8 +271,8 @@ class ShareRequestsTest {
 
     @Test
     void theGroupsConfigsDecideWhatIsDeliveredAndRenewed() throws Exception {
-        try (var group = new ShareClients(broker.clientConfig(), 1);
-                var producer = new TransactionClients(broker.clientConfig()).producer(group.name);
+        try (var group = new ShareClients(broker.kafkaConfig(), 1);
+                var producer = new TransactionClients(broker.kafkaConfig()).producer(group.name);
                 var connection = new GroupConnection(broker)) {
             group.set("share.auto.offset.reset", "by_duration:PT1H");
             group.set("share.isolation.level", "read_uncommitted");
@@ -304,7 +304,7 @@ class ShareRequestsTest {
 
     @Test
     void addedPartitionsAreAssignedAfterTheAssignmentInterval() throws Exception {
-        try (var group = new ShareClients(broker.clientConfig(), 2);
+        try (var group = new ShareClients(broker.kafkaConfig(), 2);
                 var connection = new GroupConnection(broker)) {
             group.set("share.assignment.interval.ms", "60000");
             Callable<Integer> count =
@@ -344,7 +344,7 @@ class ShareRequestsTest {
 
     @Test
     void aNameBelongsToOneKindOfGroup() throws Exception {
-        try (var group = new ShareClients(broker.clientConfig(), 1);
+        try (var group = new ShareClients(broker.kafkaConfig(), 1);
                 var connection = new GroupConnection(broker)) {
             group.reset(0, 0);
             assertThat(connection.ask(GroupConnection.joining(group.name, 1)).errorCode())
@@ -378,7 +378,7 @@ class ShareRequestsTest {
 
     @Test
     void theGroupsTimingAppliesToItsMembers() throws Exception {
-        try (var group = new ShareClients(broker.clientConfig(), 1);
+        try (var group = new ShareClients(broker.kafkaConfig(), 1);
                 var connection = new GroupConnection(broker)) {
             group.set("share.heartbeat.interval.ms", "321");
             await().atMost(PATIENCE).until(() -> join(connection, group.name).heartbeatIntervalMs() == 321);
@@ -391,7 +391,7 @@ class ShareRequestsTest {
 
     @Test
     void sessionsAreLimitedAndEndWithTheirConnection(@TempDir Path directory) throws Exception {
-        try (var own = KafkaBroker.start(directory, "limits.bytes-in-flight=64MiB");
+        try (var own = TestBroker.startWithKafka(directory, "limits.bytes-in-flight=64MiB");
                 var late = new GroupConnection(own)) {
             try (Closer connections = Closer.create()) {
                 for (int i = 0; i < 100; i++) {

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 /** The rules in which the queues of share groups differ from other work queues. */
 @FullStage
 class ShareRulesTest {
-    static QueueAdmin.Named queueOf(KafkaBroker broker, ShareClients group) {
+    static QueueAdmin.Named queueOf(TestBroker broker, ShareClients group) {
         return await().atMost(PATIENCE)
                 .until(
                         () -> broker.core().queues().admin().all(Caller.BROKER).stream()
@@ -36,10 +36,9 @@ class ShareRulesTest {
     }
 
     @Test
-    void aNewGroupStartsBehindAnOpenTransaction(@Shared TestBroker shared) throws Exception {
-        var broker = new KafkaBroker(shared);
-        try (var group = new ShareClients(broker.clientConfig(), 1);
-                var producer = new TransactionClients(broker.clientConfig()).producer(group.name)) {
+    void aNewGroupStartsBehindAnOpenTransaction(@Shared TestBroker broker) throws Exception {
+        try (var group = new ShareClients(broker.kafkaConfig(), 1);
+                var producer = new TransactionClients(broker.kafkaConfig()).producer(group.name)) {
             group.set("share.auto.offset.reset", "latest");
             TransactionClients.begin(producer, group.name, "open");
             group.send(10);
@@ -57,9 +56,8 @@ class ShareRulesTest {
     }
 
     @Test
-    void deadAndReleasedMessagesEndWithTheirRecords(@Shared TestBroker shared) throws Exception {
-        var broker = new KafkaBroker(shared);
-        try (var group = new ShareClients(broker.clientConfig(), 1)) {
+    void deadAndReleasedMessagesEndWithTheirRecords(@Shared TestBroker broker) throws Exception {
+        try (var group = new ShareClients(broker.kafkaConfig(), 1)) {
             var consumer = group.consumer();
             group.send(6);
             ShareClients.take(consumer, 6, AcknowledgeType.REJECT);
@@ -71,7 +69,7 @@ class ShareRulesTest {
         }
     }
 
-    private static QueueCounts countsAfterTrim(KafkaBroker broker, ShareClients group, long logStart) throws Exception {
+    private static QueueCounts countsAfterTrim(TestBroker broker, ShareClients group, long logStart) throws Exception {
         group.admin
                 .deleteRecords(Map.of(new TopicPartition(group.name, 0), RecordsToDelete.beforeOffset(logStart)))
                 .all()

@@ -3,6 +3,7 @@ package io.millrace.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.testing.FullStage;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -41,8 +42,8 @@ class SlowConsumerTest {
     @Test
     @Timeout(120)
     void aClientThatReadsNothingDelaysNoOtherOne(@TempDir Path directory) throws Exception {
-        try (KafkaBroker broker = KafkaBroker.start(directory);
-                Socket stalled = new Socket(InetAddress.getLoopbackAddress(), broker.port())) {
+        try (TestBroker broker = TestBroker.startWithKafka(directory);
+                Socket stalled = new Socket(InetAddress.getLoopbackAddress(), broker.kafkaPort())) {
             produce(broker);
             OutputStream out = stalled.getOutputStream();
             for (int number = 0; number < 3; number++) {
@@ -62,21 +63,21 @@ class SlowConsumerTest {
         }
     }
 
-    private static void awaitHeldBytes(KafkaBroker broker) {
+    private static void awaitHeldBytes(TestBroker broker) {
         await().atMost(Duration.ofSeconds(30)).until(() -> broker.metric("millrace_inflight_bytes{lane=\"read\"}") > 0);
     }
 
-    private static void produce(KafkaBroker broker) {
+    private static void produce(TestBroker broker) {
         try (KafkaProducer<byte[], byte[]> producer =
-                new KafkaProducer<>(broker.clientConfig(), new ByteArraySerializer(), new ByteArraySerializer())) {
+                new KafkaProducer<>(broker.kafkaConfig(), new ByteArraySerializer(), new ByteArraySerializer())) {
             for (int i = 0; i < RECORDS; i++) {
                 var unused = producer.send(new ProducerRecord<>(TOPIC, 0, null, new byte[BYTES]));
             }
         }
     }
 
-    private static int read(KafkaBroker broker) {
-        Map<String, Object> config = new HashMap<>(broker.clientConfig());
+    private static int read(TestBroker broker) {
+        Map<String, Object> config = new HashMap<>(broker.kafkaConfig());
         config.put("auto.offset.reset", "none");
         TopicPartition partition = new TopicPartition(TOPIC, 0);
         try (KafkaConsumer<byte[], byte[]> consumer =

@@ -3,6 +3,7 @@ package io.millrace.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.config.ConfigLoader;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.tls.OwnCertificate;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
@@ -22,8 +23,8 @@ final class TlsTest {
     @TempDir
     Path directory;
 
-    private static long produce(KafkaBroker broker, Map<String, Object> more) throws Exception {
-        Map<String, Object> config = new HashMap<>(broker.clientConfig());
+    private static long produce(TestBroker broker, Map<String, Object> more) throws Exception {
+        Map<String, Object> config = new HashMap<>(broker.kafkaConfig());
         config.putAll(more);
         try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
             return producer.send(new ProducerRecord<>("t", 0, "k", "v".repeat(100_000)))
@@ -39,7 +40,7 @@ final class TlsTest {
                         .set("data-directory", directory.toString())
                         .load(),
                 Instant.now());
-        try (KafkaBroker broker = KafkaBroker.start(directory)) {
+        try (TestBroker broker = TestBroker.startWithKafka(directory)) {
             Map<String, Object> tls = Map.of(
                     "security.protocol", "SSL",
                     "ssl.truststore.type", "PEM",

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.core.Core;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.ops.Metrics;
 import io.millrace.kafka.metrics.ApiTimes;
@@ -43,12 +44,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 class TopicRequestsTest {
     private static final Pattern ERROR = Pattern.compile("\\berrorCode=(-?\\d+)");
 
-    private static KafkaBroker broker;
+    private static TestBroker broker;
     private static Core core;
 
     @BeforeAll
     static void start(@TempDir Path directory) throws Exception {
-        broker = KafkaBroker.start(directory, "storage.shards=2");
+        broker = TestBroker.startWithKafka(directory, "storage.shards=2");
         core = broker.core();
         create("fixed", 2, "");
         create("compacted", 1, "{name: 'cleanup.policy', value: 'compact'}");
@@ -60,7 +61,7 @@ class TopicRequestsTest {
     }
 
     private static ApiMessage ask(ApiKeys api, int version, String json) throws Exception {
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.port())) {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.kafkaPort())) {
             socket.setSoTimeout(60_000);
             return Requests.ask(socket, api.id, (short) version, Requests.request(api.id, json));
         }
@@ -223,7 +224,7 @@ class TopicRequestsTest {
                                 "['num.partitions', 'default.replication.factor', 'message.max.bytes', 'advertised.listeners']"))
                 .extracting(setting -> setting.name() + "=" + setting.value())
                 .containsExactly(
-                        "advertised.listeners=PLAINTEXT://127.0.0.1:" + broker.port(),
+                        "advertised.listeners=PLAINTEXT://127.0.0.1:" + broker.kafkaPort(),
                         "default.replication.factor=1",
                         "message.max.bytes=4194304",
                         "num.partitions=1");
@@ -239,7 +240,7 @@ class TopicRequestsTest {
         assertThat(metadata.clusterAuthorizedOperations()).isEqualTo(0b1_1111_1010_0000);
         assertThat(metadata.topics().iterator().next().topicAuthorizedOperations())
                 .isEqualTo(0b1101_1111_1000);
-        try (Admin admin = Admin.create(broker.clientConfig())) {
+        try (Admin admin = Admin.create(broker.kafkaConfig())) {
             assertThat(admin.describeCluster(new DescribeClusterOptions().includeAuthorizedOperations(true))
                             .authorizedOperations()
                             .get(30, TimeUnit.SECONDS))

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.QueueLimits;
@@ -43,15 +44,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Transactions of Kafka's Java client, which uses version 2 of the protocol, and what each kind of reader sees. */
 @FullStage
 class TransactionClientTest {
-    private static KafkaBroker broker;
+    private static TestBroker broker;
     private static TransactionClients clients;
     private static Admin admin;
 
     @BeforeAll
     static void start(@TempDir Path directory) {
-        broker = KafkaBroker.start(directory, "storage.shards=3");
-        clients = new TransactionClients(broker.clientConfig());
-        admin = Admin.create(broker.clientConfig());
+        broker = TestBroker.startWithKafka(directory, "storage.shards=3");
+        clients = new TransactionClients(broker.kafkaConfig());
+        admin = Admin.create(broker.kafkaConfig());
     }
 
     @AfterAll
@@ -62,7 +63,7 @@ class TransactionClientTest {
 
     @Test
     void aConsumerSeesOnlyCommittedRecords() throws Exception {
-        broker.broker().createTopic("mixed", 3);
+        broker.createTopic("mixed", 3);
         try (var producer = clients.producer("mixed")) {
             begin(producer, "mixed", "x", "y", "z");
             producer.abortTransaction();
@@ -137,8 +138,7 @@ class TransactionClientTest {
             client.queues().create("work", "native", true, QueueSettings.DEFAULT);
 
             List<String> subscribed = new ArrayList<>();
-            broker.broker()
-                    .fetch()
+            broker.fetch()
                     .subscribe(SubscribeRequest.newBuilder()
                             .setTopic("native")
                             .setFrom(StartPoint.newBuilder().setStart(true))
@@ -243,7 +243,7 @@ class TransactionClientTest {
 
     @Test
     void anAdminFindsAndAbortsANativeTransaction() {
-        broker.broker().createTopic("blocked", 1);
+        broker.createTopic("blocked", 1);
         try (MillraceClient client = Millrace.connect("127.0.0.1:" + broker.grpcPort())) {
             assertThatThrownBy(() -> client.transactions("blocking").run(tx -> {
                         tx.send(io.millrace.client.ProducerRecord.of("blocked", null, new byte[1]));

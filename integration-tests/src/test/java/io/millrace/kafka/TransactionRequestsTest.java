@@ -38,21 +38,21 @@ import org.junit.jupiter.api.Test;
 /** Single requests of version 1 of the transaction protocol, in which a producer keeps its epoch. */
 @FullStage
 class TransactionRequestsTest {
-    private static KafkaBroker broker;
+    private static TestBroker broker;
     private Socket socket;
     private String id = "";
     private long producerId;
 
     @BeforeAll
     static void borrow(@Shared TestBroker shared) {
-        broker = new KafkaBroker(shared);
+        broker = shared;
     }
 
     @BeforeEach
     void init(@UniqueName String transaction) throws Exception {
         socket = connect();
         id = transaction;
-        broker.broker().createTopic(id, 1);
+        broker.createTopic(id, 1);
         var first = (InitProducerIdResponseData)
                 send(socket, 22, 4, "{transactionalId: 'ID', transactionTimeoutMs: 60000}");
         assertThat(first.producerEpoch()).isZero();
@@ -65,7 +65,7 @@ class TransactionRequestsTest {
     }
 
     private static Socket connect() throws IOException {
-        Socket opened = new Socket(InetAddress.getLoopbackAddress(), broker.port());
+        Socket opened = new Socket(InetAddress.getLoopbackAddress(), broker.kafkaPort());
         opened.setSoTimeout(30_000);
         return opened;
     }
@@ -140,7 +140,7 @@ class TransactionRequestsTest {
         assertThat(add("0")).isZero();
         assertThat(produce(id, 9, 1)).isZero();
         assertThat(end(true)).isZero();
-        new TransactionClients(broker.clientConfig()).awaitCommitted(id, "v1");
+        new TransactionClients(broker.kafkaConfig()).awaitCommitted(id, "v1");
     }
 
     @Test
@@ -230,6 +230,6 @@ class TransactionRequestsTest {
                 .execute(commit, System.nanoTime() + TransactionClients.PATIENCE.toNanos());
         assertThat(decided.get().refusal()).isNull();
         assertThat(error(27, 2, marker.replace("FIELD", "producerEpoch: 0"))).isEqualTo(KafkaError.INVALID_TXN_STATE);
-        new TransactionClients(broker.clientConfig()).awaitCommitted(id, "v0");
+        new TransactionClients(broker.kafkaConfig()).awaitCommitted(id, "v0");
     }
 }

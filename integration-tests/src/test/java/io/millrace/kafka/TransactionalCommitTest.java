@@ -7,6 +7,7 @@ import com.google.common.reflect.Reflection;
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.core.Core;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.group.ClassicGroups;
 import io.millrace.broker.leader.PeerTransport;
 import io.millrace.broker.metadata.image.ClusterImage;
@@ -52,7 +53,7 @@ class TransactionalCommitTest {
     private static final int SELF = 1;
     private static final int TIMEOUT_SECONDS = 30;
 
-    private static KafkaBroker broker;
+    private static TestBroker broker;
     private static Core core;
 
     /** The name of the topic, the group and the transactional ID. */
@@ -67,13 +68,13 @@ class TransactionalCommitTest {
 
     @BeforeAll
     static void startBroker(@TempDir Path directory) {
-        broker = KafkaBroker.start(directory, "kafka.group-initial-delay=0ms");
-        core = broker.broker().broker.core();
+        broker = TestBroker.startWithKafka(directory, "kafka.group-initial-delay=0ms");
+        core = broker.broker.core();
     }
 
     @BeforeEach
     void loadAGroupWithOneMember() throws IOException {
-        broker.broker().createTopic(name, 1);
+        broker.createTopic(name, 1);
         input = core.partitions().place(BROKER, null, name, 0);
         try (GroupConnection kafka = new GroupConnection(broker)) {
             member = kafka.join(name, GroupConnection.assignment(name, 0));

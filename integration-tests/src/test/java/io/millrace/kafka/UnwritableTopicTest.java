@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.core.Core;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.produce.Appends;
 import io.millrace.error.ErrorCode;
@@ -44,15 +45,15 @@ import org.junit.jupiter.api.io.TempDir;
 class UnwritableTopicTest {
     private static final int MAX_BATCH_BYTES = 2 << 20;
 
-    private static KafkaBroker broker;
+    private static TestBroker broker;
     private static Core core;
     private static TransactionClients clients;
 
     @BeforeAll
     static void start(@TempDir Path directory) {
-        broker = KafkaBroker.start(directory, "limits.max-batch-bytes=" + MAX_BATCH_BYTES);
+        broker = TestBroker.startWithKafka(directory, "limits.max-batch-bytes=" + MAX_BATCH_BYTES);
         core = broker.core();
-        clients = new TransactionClients(broker.clientConfig());
+        clients = new TransactionClients(broker.kafkaConfig());
     }
 
     @AfterAll
@@ -66,10 +67,10 @@ class UnwritableTopicTest {
 
     @Test
     void aReadOnlyTopicRefusesProducersButEndsTheirTransactions() throws Exception {
-        broker.broker().createTopic("frozen", 1);
+        broker.createTopic("frozen", 1);
         try (var transactional = clients.producer("t");
                 var producer =
-                        new KafkaProducer<>(broker.clientConfig(), new StringSerializer(), new StringSerializer())) {
+                        new KafkaProducer<>(broker.kafkaConfig(), new StringSerializer(), new StringSerializer())) {
             TransactionClients.begin(transactional, "frozen", "before");
             core.topics().setReadOnly(Caller.BROKER, "frozen", true, soon());
 
@@ -108,7 +109,7 @@ class UnwritableTopicTest {
         }
 
         assertThat(clients.committed("copy")).containsExactly("a", "b");
-        try (Admin admin = Admin.create(broker.clientConfig())) {
+        try (Admin admin = Admin.create(broker.kafkaConfig())) {
             var trim = Map.of(new TopicPartition("copy", 0), RecordsToDelete.beforeOffset(505));
             assertThatThrownBy(() -> admin.deleteRecords(trim).all().get())
                     .hasCauseInstanceOf(PolicyViolationException.class);
@@ -130,7 +131,7 @@ class UnwritableTopicTest {
 
     /** The metadata says that the topic is writable, as it does during a promotion. */
     private static Place mirrorInItsShard(String topic) {
-        broker.broker().createTopic(topic, 1);
+        broker.createTopic(topic, 1);
         Place place = core.partitions().place(Caller.BROKER, null, topic, 0);
         var command = new SetWriteMode(place.id().topic(), new TreeMap<>(Map.of(0, 1_000)), WriteMode.MIRROR, 1, false);
         place.shard().execute(command, soon()).join().orThrow(topic);

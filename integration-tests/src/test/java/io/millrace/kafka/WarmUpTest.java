@@ -2,6 +2,7 @@ package io.millrace.kafka;
 
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,7 +17,7 @@ class WarmUpTest {
     /** A response that fails would end the connection, and with it the further requests. */
     @Test
     void aBrokerAnswersItsOwnRequestsAfterTheStart(@TempDir Path directory) throws Exception {
-        try (KafkaBroker broker = KafkaBroker.start(directory)) {
+        try (TestBroker broker = TestBroker.startWithKafka(directory)) {
             await().atMost(Duration.ofSeconds(60))
                     .until(() -> broker.metric("millrace_kafka_requests_total") == ROUNDS * REQUESTS
                             && broker.metric("millrace_kafka_connections") == 0);
