@@ -141,6 +141,10 @@ class CommandLineTest {
     void printsCompletionScript() {
         assertThat(run("completion")).isZero();
         assertThat(fake.out()).contains("complete -F").contains("produce").contains("key-value");
+        assertThat(fake.out())
+                .containsPattern("\"topic describe\".*kind=topic")
+                .containsPattern("\"consume\".*kind=topic")
+                .containsPattern("\"group reset\".*kind=group");
     }
 
     @ParameterizedTest
@@ -183,7 +187,9 @@ class CommandLineTest {
                 "topic trim t --before end                           | --yes to delete them or --dry-run",
                 "topic trim t --before later --yes                   | expected start, end, offset:N or time:T",
                 "consume t --from yesterday                          | expected start, end, offset:N or time:T",
-                "consume t --from offset:-1 --partition 0            | offset must be 0 or more",
+                "consume t --from offset:-0                          | must be a positive integer",
+                "consume t --from offset:-1 --group g                | omit --group",
+                "consume t --to offset:-1                            | applies only to --from",
                 "consume t --from offset:x --partition 0             | must be a non-negative integer",
                 "consume t --from offset:5                           | requires exactly one --partition",
                 "consume t --from time:2001-01-08T00:00              | has no time zone",

@@ -111,18 +111,42 @@ public final class Admin extends ClusterAdmin {
 
     /** Returns all topics, sorted by name, without the offsets and sizes of their partitions. */
     public List<TopicDescription> listTopics() {
-        List<TopicDescription> all = new ArrayList<>();
-        ListTopicsRequest.Builder request = ListTopicsRequest.newBuilder().setPageSize(TOPICS_PER_PAGE);
+        return list(ListTopicsRequest.newBuilder()).stream()
+                .map(Wire::topic)
+                .sorted(Comparator.comparing(TopicDescription::name))
+                .toList();
+    }
+
+    /**
+     * The size of a topic.
+     *
+     * @param records including transaction markers and aborted records
+     * @param bytes of one replica
+     */
+    public record TopicSize(long records, long bytes) {}
+
+    /** Returns the sizes of all topics by name, without those of which a leader has not responded in time. */
+    public Map<String, TopicSize> topicSizes() {
+        Map<String, TopicSize> sizes = new TreeMap<>();
+        for (var topic : list(ListTopicsRequest.newBuilder().setWithoutPartitions(true).setWithSizes(true))) {
+            if (topic.hasRecords()) {
+                sizes.put(topic.getName(), new TopicSize(topic.getRecords(), topic.getBytes()));
+            }
+        }
+        return sizes;
+    }
+
+    private List<io.millrace.v1.TopicDescription> list(ListTopicsRequest.Builder request) {
+        List<io.millrace.v1.TopicDescription> all = new ArrayList<>();
         ListTopicsResponse page;
         do {
-            page = brokers.call(Unary.of(getListTopicsMethod()), request.build());
-            page.getTopicsList().forEach(topic -> all.add(Wire.topic(topic)));
+            page = brokers.call(Unary.of(getListTopicsMethod()), request.setPageSize(TOPICS_PER_PAGE).build());
+            all.addAll(page.getTopicsList());
             if (page.getHasMore()) { // a broker without support for pages returns all topics
-                request.setAfter(all.get(all.size() - 1).name());
+                request.setAfter(all.get(all.size() - 1).getName());
             }
         } while (page.getHasMore());
-        all.sort(Comparator.comparing(TopicDescription::name));
-        return List.copyOf(all);
+        return all;
     }
 
     /** Describes a topic, including the offsets and sizes of its partitions. */

@@ -59,8 +59,13 @@ public final class Groups {
                 response.getGroupsList().stream().map(GroupWire::summary).toList(), response.getProblemsList());
     }
 
-    /** The lag of a group on a topic: its uncommitted records, and the age of the oldest. */
-    public record Lag(String group, String topic, long records, long millis) {}
+    /**
+     * The lag of a group on a topic: its uncommitted records, and the age of the oldest.
+     *
+     * @param partitions in how many partitions the group has a position
+     * @param outOfRange whether records or tombstones were removed before the group read them, so that it needs a reset
+     */
+    public record Lag(String group, String topic, long records, long millis, int partitions, boolean outOfRange) {}
 
     /** The lag of all groups. If there are problems, groups are missing. */
     public record Lags(List<Lag> lags, List<String> problems) {
@@ -85,7 +90,7 @@ public final class Groups {
             group.getLag()
                     .getTopicsList()
                     .forEach(one ->
-                            lags.add(new Lag(group.getName(), one.getTopic(), one.getRecords(), one.getMillis())));
+                            lags.add(new Lag(group.getName(), one.getTopic(), one.getRecords(), one.getMillis(), one.getPartitions(), one.getOutOfRange())));
         }
         lags.sort(Comparator.comparingLong(Lag::records).reversed());
         return new Lags(lags, problems);

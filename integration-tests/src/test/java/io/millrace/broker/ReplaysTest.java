@@ -10,6 +10,9 @@ import com.google.common.collect.Streams;
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.grpc.health.v1.HealthGrpc;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
@@ -428,6 +431,38 @@ final class ReplaysTest {
             consumer.replay(Replay.of(topic).to(forJava(end)));
             assertThat(rest(consumer)).containsExactly("kept");
         }
+    }
+
+    @Test
+    void theCliPrintsTheLastRecordsOfEachPartitionInSpiteOfGaps() {
+        write(0, 6);
+        client.transactions(topic).run(transaction -> transaction.send(record(0, "last")));
+        await().atMost(Duration.ofMinutes(1))
+                .untilAsserted(() -> assertThat(consume("--partition 0 --from offset:-2").lines())
+                        .containsExactly("4", "last"));
+        client.admin().trimTopic(topic, Map.of(1, 2L));
+
+        assertThat(consume("--from offset:-2").lines()).containsExactlyInAnyOrder("4", "last", "5");
+    }
+
+    @Test
+    void theListsShowSizesAfterATrimAndTheLagOfAGroupWithoutMembers() {
+        write(0, 10);
+        consume("--max 2 --partition 0 --group " + topic);
+        client.admin().trimTopic(topic, Map.of(0, 2L));
+
+        assertThat(cli.run("topic", "list").out()).containsPattern("(?m)^" + topic + " +4 +\\d +\\w+ +8 +\\d+ B");
+        assertThat(cli.run("group", "list").out()).containsPattern("(?m)^" + topic + " +empty +0 +4 +0 +8$");
+
+        client.admin().trimTopic(topic, Map.of(0, 3L));
+        assertThat(cli.run("group", "list").out()).containsPattern("(?m)^" + topic + " .* 7 \\(out of range\\)$");
+    }
+
+    @Test
+    void theHealthCheckKnowsTheServiceOfReplays() {
+        var request = HealthCheckRequest.newBuilder().setService(FetchServiceGrpc.SERVICE_NAME).build();
+        assertThat(HealthGrpc.newBlockingStub(cluster.broker(1).channel()).check(request).getStatus())
+                .isEqualTo(ServingStatus.SERVING);
     }
 
     @Test

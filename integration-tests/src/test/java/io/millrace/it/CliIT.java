@@ -109,7 +109,7 @@ class CliIT {
         assertThat(ok(cli.run("topic", "list")).lines())
                 .first()
                 .asString()
-                .matches("TOPIC +PARTITIONS +REPLICATION +PLACEMENT +SETTINGS");
+                .matches("TOPIC +PARTITIONS +REPLICATION +PLACEMENT +RECORDS +SIZE +SETTINGS");
         assertThat(ok(cli.run("topic", "list")).out()).containsPattern("(?m)^life +3 +1 +modulo");
         assertThat(ok(cli.run("topic", "list", "-o", "json")).out()).contains("\"life\"");
 
@@ -269,7 +269,7 @@ class CliIT {
     @Test
     void showsResetsAndDeletesAGroup() {
         ok(cli.run("consume", "letters", "--group", "editors", "--max", "4"));
-        assertThat(ok(cli.run("group", "list")).out()).containsPattern("(?m)^editors +empty +0 +0 +0$");
+        assertThat(ok(cli.run("group", "list")).out()).containsPattern("(?m)^editors +empty +0 +[1-9]\\d* +0 +[\\d,]+$");
         assertThat(ok(cli.run("group", "describe", "editors")).out())
                 .contains("state  empty")
                 .endsWith("lag 6 records\n");

@@ -9,6 +9,9 @@ import io.millrace.client.GroupSummary;
 import io.millrace.client.Groups;
 import io.millrace.client.MillraceClient;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -29,12 +32,20 @@ final class GroupListCommand extends ListingCommand {
                     .forEach(one -> table.row(
                             one.group(),
                             one.topic(),
-                            Figures.count(one.records()),
+                            text(List.of(one)),
                             one.records() == 0 ? "-" : Figures.duration(Duration.ofMillis(one.millis()))));
             print(table);
         }
         all.problems().forEach(this::printError);
         return all.problems().isEmpty() ? ExitCode.OK : ExitCode.FAILURE;
+    }
+
+    /** Returns the sum of some lags, or a dash if there are none. */
+    private static String text(List<Groups.Lag> lags) {
+        return lags.isEmpty()
+                ? "-"
+                : Figures.count(lags.stream().mapToLong(Groups.Lag::records).sum())
+                        + (lags.stream().anyMatch(Groups.Lag::outOfRange) ? " (out of range)" : "");
     }
 
     @Override
@@ -48,14 +59,18 @@ final class GroupListCommand extends ListingCommand {
         } else if (listing.groups().isEmpty() && listing.problems().isEmpty()) {
             printError("No groups found. Create one with 'millrace consume TOPIC --group NAME'.");
         } else if (!listing.groups().isEmpty()) {
-            Table table = new Table("GROUP", "STATE", ">MEMBERS", ">PARTITIONS", ">PAUSED");
+            Table table = new Table("GROUP", "STATE", ">MEMBERS", ">PARTITIONS", ">PAUSED", ">LAG");
+            Map<String, List<Groups.Lag>> lags =
+                    client.groups().lags().lags().stream().collect(Collectors.groupingBy(Groups.Lag::group));
             for (GroupSummary group : listing.groups()) {
+                List<Groups.Lag> its = lags.getOrDefault(group.name(), List.of());
                 table.row(
                         group.name(),
                         Words.of(group.state()) + (GroupDescribeCommand.isShare(group) ? " (share)" : ""),
                         group.members(),
-                        group.ownedPartitions(),
-                        group.pausedPartitions());
+                        Math.max(group.ownedPartitions(), its.stream().mapToInt(Groups.Lag::partitions).sum()),
+                        group.pausedPartitions(),
+                        text(its));
             }
             print(table);
         }

@@ -87,7 +87,8 @@ public final class ConsumeCommand extends ClientCommand {
             names = "--from",
             paramLabel = "POSITION",
             description =
-                    "Start position: start, end, offset:N (with --partition), bookmark:FILE, or time:T for the first record"
+                    "Start position: start, end, offset:N (with --partition), offset:-N for the last N records of each"
+ + " partition, bookmark:FILE, or time:T for the first record"
                             + " at or after T, such as time:2001-01-08T00:00Z, time:-1h or time:yesterday. With"
                             + " --group, applies only if the group has no committed offset. Default: ${DEFAULT-VALUE}.")
     private String from = "start";
@@ -213,6 +214,10 @@ public final class ConsumeCommand extends ClientCommand {
         rejectIf(
                 group != null && reportName != null,
                 "a group already has a lag; specify either --group or --report-as, not both");
+        rejectIf(end instanceof LastRecords, "offset:-N applies only to --from");
+        rejectIf(
+                start instanceof LastRecords && (group != null || uncommitted),
+                "--from offset:-N counts the committed records without a group; omit --group and --uncommitted");
         rejectIf(follow && to != null, "specify either --to or --follow, not both");
         rejectIf(
                 group != null && (bookmark != null || start instanceof ReplayPosition.Stored),
@@ -267,7 +272,8 @@ public final class ConsumeCommand extends ClientCommand {
             topic = client.queues().describe(queue).queue().topic();
         }
         BookmarkFile file = bookmark == null ? null : new BookmarkFile(bookmark);
-        Replay replay = replay(client, file == null ? Optional.empty() : file.readIfPresent());
+        Optional<Bookmark> saved = file == null ? Optional.empty() : file.readIfPresent();
+        Replay replay = replay(client, saved);
         ConsumerConfig config = client.config().consumer().toBuilder()
                 .troubleTimeout(follow ? Duration.ZERO : client.config().requestTimeout())
                 .build();
@@ -287,6 +293,9 @@ public final class ConsumeCommand extends ClientCommand {
         try (Consumer consumer = client.newConsumer(config)) {
             consumer.commitManually();
             consumer.replay(replay);
+            if (start instanceof LastRecords last && saved.isEmpty()) {
+                last.seek(client, consumer);
+            }
             RecordSource polled = new ReplaySource(
                     consumer,
                     new ReplaySource.Options(limit, follow, skipsLost, group != null, reportName != null, file),

@@ -8,12 +8,15 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.OptionalLong;
 
-/** The value of {@code --from} or {@code --to}: a place in each partition, or a file with a bookmark. */
-sealed interface ReplayPosition {
+/** The value of {@code --from} or {@code --to}: a place in each partition, the last records, or a file with a bookmark. */
+sealed interface ReplayPosition permits ReplayPosition.Place, ReplayPosition.Stored, LastRecords {
     String BOOKMARK = "bookmark:";
 
     /** @throws IllegalArgumentException with a sentence that names the expected form */
     static ReplayPosition parse(String text, ZoneOption zone) {
+        if (text.startsWith(LastRecords.PREFIX)) {
+            return LastRecords.parse(text);
+        }
         return text.startsWith(BOOKMARK) && text.length() > BOOKMARK.length()
                 ? new Stored(new BookmarkFile(Path.of(text.substring(BOOKMARK.length()))))
                 : new Place(zone.place(text));

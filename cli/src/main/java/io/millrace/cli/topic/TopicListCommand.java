@@ -3,10 +3,13 @@ package io.millrace.cli.topic;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.ListingCommand;
 import io.millrace.cli.command.Words;
+import io.millrace.cli.output.Figures;
 import io.millrace.cli.output.Table;
+import io.millrace.client.Admin.TopicSize;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.TopicDescription;
 import java.util.List;
+import java.util.Map;
 import picocli.CommandLine.Command;
 
 @Command(
@@ -25,13 +28,17 @@ final class TopicListCommand extends ListingCommand {
             printError("No topics found. Create one with 'millrace topic create NAME'.");
             return ExitCode.OK;
         }
-        Table table = new Table("TOPIC", ">PARTITIONS", ">REPLICATION", "PLACEMENT", "SETTINGS");
+        Table table = new Table("TOPIC", ">PARTITIONS", ">REPLICATION", "PLACEMENT", ">RECORDS", ">SIZE", "SETTINGS");
+        Map<String, TopicSize> sizes = client.admin().topicSizes();
         for (TopicDescription topic : topics) {
+            TopicSize size = sizes.get(topic.name());
             table.row(
                     topic.name(),
                     topic.partitions().size(),
                     topic.replication(),
                     Words.of(topic.placement()),
+                    size == null ? "-" : Figures.count(size.records()),
+                    size == null ? "-" : Figures.bytes(size.bytes()),
                     Words.of(topic.config()));
         }
         print(table);

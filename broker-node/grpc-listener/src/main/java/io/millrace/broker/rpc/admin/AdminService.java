@@ -20,6 +20,7 @@ import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.routing.Bounds;
 import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.TopicSize;
 import io.millrace.broker.metadata.topic.DeletionPlans;
 import io.millrace.broker.metadata.topic.GrowthRules;
 import io.millrace.broker.metadata.topic.Topics;
@@ -78,6 +79,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -188,9 +190,18 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
                             + " pagination (page_size), or omit the partitions (without_partitions).");
             ListTopicsResponse.Builder response =
                     ListTopicsResponse.newBuilder().setTotal(page.total()).setHasMore(page.hasMore());
-            page.topics()
-                    .forEach(topic -> response.addTopics(
-                            description(topic, request.getWithoutPartitions() ? NONE : Numbers.ALL, Map.of())));
+            Map<UUID, TopicSize> sizes = request.getWithSizes()
+                    ? topics.sizes(caller, page.topics(), deadlines.ofPartialResultAtMost(BOUNDS_PATIENCE))
+                    : Map.of();
+            for (Topic topic : page.topics()) {
+                TopicDescription described =
+                        description(topic, request.getWithoutPartitions() ? NONE : Numbers.ALL, Map.of());
+                TopicSize size = sizes.get(topic.id());
+                response.addTopics(
+                        size == null
+                                ? described
+                                : described.toBuilder().setRecords(size.records()).setBytes(size.bytes()).build());
+            }
             return response.build();
         });
     }

@@ -2,6 +2,7 @@ package io.millrace.broker.metadata.routing;
 
 import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
+import com.google.protobuf.ByteString;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.internal.v1.BoundsRequest;
@@ -13,12 +14,14 @@ import io.millrace.protocol.Faults;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.PlannedLoss;
 import io.millrace.replication.RetentionOutlook;
+import io.millrace.replication.TopicStatus;
 import io.millrace.replication.read.PositionReads;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Producer;
 import io.millrace.replication.state.Retention;
 import io.millrace.replication.state.expiry.Pin;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -44,6 +47,43 @@ record BoundsCalls(Partitions partitions, Router router) {
         BoundsRequest options =
                 BoundsRequest.newBuilder().setSinceMillis(sinceMillis).build();
         return new TreeMap<>(Maps.transformValues(query(topic, wanted, options, deadlineNanos), BoundsCalls::decode));
+    }
+
+    /** Returns the sizes of topics by ID, without those of which a leader has not responded in time. Blocks. */
+    Map<UUID, TopicSize> sizes(List<Topic> topics, long deadlineNanos) {
+        Map<Integer, List<UUID>> byShard = new HashMap<>();
+        for (Topic topic : topics) {
+            topic.partitions().stream()
+                    .map(Topic.Partition::shard)
+                    .distinct()
+                    .forEach(shard -> byShard.computeIfAbsent(shard, any -> new ArrayList<>())
+                            .add(topic.id()));
+        }
+        Map<Integer, ItemResult<BoundsResponse>> answers = router.await(
+                deadlineNanos,
+                scope -> router.byLeader(
+                        scope, byShard.keySet(), CallTarget::shard, CallPolicy.QUICK_FAILOVER, (leader, shards) -> {
+                            BoundsRequest.Builder request = BoundsRequest.newBuilder().setShard(leader.shard());
+                            byShard.getOrDefault(leader.shard(), List.of())
+                                    .forEach(id -> request.addSummedTopicIds(IdBytes.of(id)));
+                            return leader.call(PeerServiceGrpc.getBoundsMethod(), request.build())
+                                    .thenApply(response -> Map.of(leader.shard(), ItemResult.of(response)));
+                        }));
+        Map<UUID, TopicSize> sizes = new HashMap<>();
+        Set<UUID> unknown = new HashSet<>();
+        byShard.forEach((shard, ids) -> {
+            ItemResult<BoundsResponse> answer = answers.get(shard);
+            if (answer == null || answer.fault() != null || answer.get().getPartitionsCount() != ids.size()) {
+                unknown.addAll(ids);
+                return;
+            }
+            for (int i = 0; i < ids.size(); i++) {
+                PartitionBounds sums = answer.get().getPartitions(i);
+                sizes.merge(ids.get(i), new TopicSize(sums.getRecords(), sums.getBytes()), TopicSize::and);
+            }
+        });
+        sizes.keySet().removeAll(unknown);
+        return sizes;
     }
 
     Map<Integer, Producer.Content> storedRecords(Topic topic, long producerId, int sequence, long deadlineNanos) {
@@ -174,7 +214,26 @@ record BoundsCalls(Partitions partitions, Router router) {
                 new RetentionOutlook(wire.getOldestMillis(), wire.getExpiresMillis(), pins));
     }
 
+    private BoundsResponse sums(BoundsRequest request) {
+        Shard led = partitions.shard(request.getShard());
+        if (led.reassignments().isInCutover()) {
+            throw Faults.unavailable("shard/" + request.getShard(), "A partition is moving to another shard. Try again.");
+        }
+        Map<UUID, TopicStatus> stored = Maps.uniqueIndex(led.topics(), TopicStatus::topic);
+        BoundsResponse.Builder response = BoundsResponse.newBuilder();
+        for (ByteString id : request.getSummedTopicIdsList()) {
+            TopicStatus status = stored.get(IdBytes.requested(id));
+            response.addPartitionsBuilder()
+                    .setRecords(status == null ? 0 : status.records())
+                    .setBytes(status == null ? 0 : status.bytes());
+        }
+        return response.build();
+    }
+
     BoundsResponse handle(BoundsRequest request) {
+        if (request.getSummedTopicIdsCount() > 0) {
+            return sums(request);
+        }
         UUID topic = IdBytes.requested(request.getTopicId());
         Numbers wanted = request.getTo() == 0 ? Numbers.ALL : new Numbers(request.getFrom(), request.getTo());
         Shard led = partitions.shard(request.getShard());

@@ -364,6 +364,11 @@ public final class ShardCommands {
         return bounds.read(topic, wanted, 0, deadlineNanos);
     }
 
+    /** Returns the sizes of topics by ID, without those of which a leader has not responded in time. */
+    public Map<UUID, TopicSize> sizes(List<Topic> topics, long deadlineNanos) {
+        return bounds.sizes(topics, deadlineNanos);
+    }
+
     /** Returns what a trim to these log starts, by partition number, would delete. */
     public PlannedLoss lossByTrim(Topic topic, Map<Integer, Long> starts, long deadlineNanos) {
         return bounds.lossByTrim(topic, starts, deadlineNanos);

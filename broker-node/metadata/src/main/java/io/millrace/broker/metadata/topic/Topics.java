@@ -32,6 +32,7 @@ import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.RequestWorkers;
 import io.millrace.broker.metadata.routing.ShardCommands;
+import io.millrace.broker.metadata.routing.TopicSize;
 import io.millrace.broker.name.TopicName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -463,6 +464,12 @@ public record Topics(
     /** Returns the offsets and sizes of some of the partitions, by number, from their leaders. */
     public Map<Integer, Bounds> bounds(Topic topic, Numbers wanted, long deadlineNanos) {
         return commands.bounds(topic, wanted, deadlineNanos);
+    }
+
+    /** As {@link ShardCommands#sizes}, for topics that the caller may describe. */
+    public Map<UUID, TopicSize> sizes(Caller caller, List<Topic> some, long deadlineNanos) {
+        some.forEach(topic -> caller.requireTopic(Operation.DESCRIBE, topic.name()));
+        return commands.sizes(some, deadlineNanos);
     }
 
     /** Sets and removes settings. With {@code validateOnly}, returns the topic as it would be. */
