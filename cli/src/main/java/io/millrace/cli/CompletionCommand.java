@@ -56,7 +56,8 @@ final class CompletionCommand extends TerminalCommand {
     public Integer call() {
         CommandLine root = spec.root().commandLine();
         terminal.out().print(AutoComplete.bash("millrace", root));
-        terminal.out().print(NAMES.replace("@TOPIC@", patterns(root, "TOPIC")).replace("@GROUP@", patterns(root, "GROUP")));
+        terminal.out()
+                .print(NAMES.replace("@TOPIC@", patterns(root, "TOPIC")).replace("@GROUP@", patterns(root, "GROUP")));
         return ExitCode.OK.number();
     }
 

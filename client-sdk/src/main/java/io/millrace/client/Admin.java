@@ -128,7 +128,8 @@ public final class Admin extends ClusterAdmin {
     /** Returns the sizes of all topics by name, without those of which a leader has not responded in time. */
     public Map<String, TopicSize> topicSizes() {
         Map<String, TopicSize> sizes = new TreeMap<>();
-        for (var topic : list(ListTopicsRequest.newBuilder().setWithoutPartitions(true).setWithSizes(true))) {
+        for (var topic :
+                list(ListTopicsRequest.newBuilder().setWithoutPartitions(true).setWithSizes(true))) {
             if (topic.hasRecords()) {
                 sizes.put(topic.getName(), new TopicSize(topic.getRecords(), topic.getBytes()));
             }
@@ -140,7 +141,9 @@ public final class Admin extends ClusterAdmin {
         List<io.millrace.v1.TopicDescription> all = new ArrayList<>();
         ListTopicsResponse page;
         do {
-            page = brokers.call(Unary.of(getListTopicsMethod()), request.setPageSize(TOPICS_PER_PAGE).build());
+            page = brokers.call(
+                    Unary.of(getListTopicsMethod()),
+                    request.setPageSize(TOPICS_PER_PAGE).build());
             all.addAll(page.getTopicsList());
             if (page.getHasMore()) { // a broker without support for pages returns all topics
                 request.setAfter(all.get(all.size() - 1).getName());

@@ -89,8 +89,13 @@ public final class Groups {
             }
             group.getLag()
                     .getTopicsList()
-                    .forEach(one ->
-                            lags.add(new Lag(group.getName(), one.getTopic(), one.getRecords(), one.getMillis(), one.getPartitions(), one.getOutOfRange())));
+                    .forEach(one -> lags.add(new Lag(
+                            group.getName(),
+                            one.getTopic(),
+                            one.getRecords(),
+                            one.getMillis(),
+                            one.getPartitions(),
+                            one.getOutOfRange())));
         }
         lags.sort(Comparator.comparingLong(Lag::records).reversed());
         return new Lags(lags, problems);

@@ -438,7 +438,8 @@ final class ReplaysTest {
         write(0, 6);
         client.transactions(topic).run(transaction -> transaction.send(record(0, "last")));
         await().atMost(Duration.ofMinutes(1))
-                .untilAsserted(() -> assertThat(consume("--partition 0 --from offset:-2").lines())
+                .untilAsserted(() -> assertThat(
+                                consume("--partition 0 --from offset:-2").lines())
                         .containsExactly("4", "last"));
         client.admin().trimTopic(topic, Map.of(1, 2L));
 
@@ -460,8 +461,12 @@ final class ReplaysTest {
 
     @Test
     void theHealthCheckKnowsTheServiceOfReplays() {
-        var request = HealthCheckRequest.newBuilder().setService(FetchServiceGrpc.SERVICE_NAME).build();
-        assertThat(HealthGrpc.newBlockingStub(cluster.broker(1).channel()).check(request).getStatus())
+        var request = HealthCheckRequest.newBuilder()
+                .setService(FetchServiceGrpc.SERVICE_NAME)
+                .build();
+        assertThat(HealthGrpc.newBlockingStub(cluster.broker(1).channel())
+                        .check(request)
+                        .getStatus())
                 .isEqualTo(ServingStatus.SERVING);
     }
 

@@ -269,7 +269,8 @@ class CliIT {
     @Test
     void showsResetsAndDeletesAGroup() {
         ok(cli.run("consume", "letters", "--group", "editors", "--max", "4"));
-        assertThat(ok(cli.run("group", "list")).out()).containsPattern("(?m)^editors +empty +0 +[1-9]\\d* +0 +[\\d,]+$");
+        assertThat(ok(cli.run("group", "list")).out())
+                .containsPattern("(?m)^editors +empty +0 +[1-9]\\d* +0 +[\\d,]+$");
         assertThat(ok(cli.run("group", "describe", "editors")).out())
                 .contains("state  empty")
                 .endsWith("lag 6 records\n");

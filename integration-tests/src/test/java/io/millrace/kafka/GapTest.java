@@ -11,10 +11,10 @@ import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.internal.v1.LinkQuery;
 import io.millrace.kafka.api.message.LinkFields;
 import io.millrace.record.BatchFilter;
+import io.millrace.replay.RemovalAccount;
 import io.millrace.replication.shard.StoredBatches;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.AdminServiceGrpc;
-import io.millrace.v1.Compacted;
 import io.millrace.v1.EraseRecordsRequest;
 import io.millrace.v1.RecordPlace;
 import java.net.InetAddress;
@@ -139,7 +139,7 @@ class GapTest {
         StoredBatches.Stored stored = Objects.requireNonNull(batches.next(place.id(), offset, offset + 1));
         var gap = new StoredBatches.Remainder(
                 offset, offset, 1, 0, BatchFilter.gap(offset, offset, stored.leaderEpoch()));
-        assertThat(batches.replace(place.id(), List.of(stored.row()), gap, Compacted.getDefaultInstance()))
+        assertThat(batches.replace(place.id(), List.of(stored.row()), gap, RemovalAccount.NONE))
                 .isTrue();
     }
 

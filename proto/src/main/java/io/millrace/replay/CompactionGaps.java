@@ -83,7 +83,7 @@ public final class CompactionGaps {
     }
 
     /** Returns the account of both removals. */
-    public static Compacted plus(Compacted some, Compacted more) {
+    static Compacted plus(Compacted some, Compacted more) {
         List<Superseded> all = new ArrayList<>(some.getSupersededList());
         all.addAll(more.getSupersededList());
         all.sort(Comparator.comparingLong(Superseded::getFirst));

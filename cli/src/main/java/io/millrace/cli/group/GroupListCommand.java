@@ -68,7 +68,9 @@ final class GroupListCommand extends ListingCommand {
                         group.name(),
                         Words.of(group.state()) + (GroupDescribeCommand.isShare(group) ? " (share)" : ""),
                         group.members(),
-                        Math.max(group.ownedPartitions(), its.stream().mapToInt(Groups.Lag::partitions).sum()),
+                        Math.max(
+                                group.ownedPartitions(),
+                                its.stream().mapToInt(Groups.Lag::partitions).sum()),
                         group.pausedPartitions(),
                         text(its));
             }

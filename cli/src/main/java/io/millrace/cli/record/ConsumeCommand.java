@@ -88,7 +88,7 @@ public final class ConsumeCommand extends ClientCommand {
             paramLabel = "POSITION",
             description =
                     "Start position: start, end, offset:N (with --partition), offset:-N for the last N records of each"
- + " partition, bookmark:FILE, or time:T for the first record"
+                            + " partition, bookmark:FILE, or time:T for the first record"
                             + " at or after T, such as time:2001-01-08T00:00Z, time:-1h or time:yesterday. With"
                             + " --group, applies only if the group has no committed offset. Default: ${DEFAULT-VALUE}.")
     private String from = "start";

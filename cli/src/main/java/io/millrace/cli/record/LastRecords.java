@@ -24,7 +24,8 @@ record LastRecords(long count) implements ReplayPosition {
     static LastRecords parse(String text) {
         String digits = text.substring(PREFIX.length());
         if (!digits.matches("0*[1-9]\\d{0,17}")) {
-            throw new IllegalArgumentException("the number of last records must be a positive integer, as in offset:-5");
+            throw new IllegalArgumentException(
+                    "the number of last records must be a positive integer, as in offset:-5");
         }
         return new LastRecords(Long.parseLong(digits));
     }

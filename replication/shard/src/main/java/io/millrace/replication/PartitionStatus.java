@@ -1,7 +1,7 @@
 package io.millrace.replication;
 
+import io.millrace.replay.RemovalAccount;
 import io.millrace.replication.state.PartitionId;
-import io.millrace.v1.Compacted;
 
 /**
  * The state of a partition as of the last applied entry.
@@ -30,4 +30,4 @@ public record PartitionStatus(
         long maxTimestamp,
         long backlogEnd,
         long markersEnd,
-        Compacted compacted) {}
+        RemovalAccount compacted) {}

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.Compression;
 import io.millrace.record.LogRecord;
+import io.millrace.replay.RemovalAccount;
 import io.millrace.replication.clean.Erasure;
 import io.millrace.replication.clean.Erasure.Step;
 import io.millrace.replication.clean.Erasure.Target;
@@ -23,7 +24,6 @@ import io.millrace.storage.index.ExtentRow;
 import io.millrace.testing.ByteSearch;
 import io.millrace.testing.ManualTime;
 import io.millrace.time.Time;
-import io.millrace.v1.Compacted;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -181,7 +181,7 @@ class ErasureTest {
                         P0,
                         extents,
                         new StoredBatches.Remainder(0, keys.length - 1L, keys.length, keys.length, joined.flip()),
-                        Compacted.getDefaultInstance()))
+                        RemovalAccount.NONE))
                 .isTrue();
     }
 

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.millrace.error.FaultException;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.Compression;
+import io.millrace.replay.RemovalAccount;
 import io.millrace.replication.apply.ShardMachine;
 import io.millrace.replication.clean.Compaction;
 import io.millrace.replication.extent.DamagedExtent;
@@ -36,7 +37,6 @@ import io.millrace.storage.index.ExtentRows;
 import io.millrace.storage.index.MemoryPartitionIndex;
 import io.millrace.testing.Seeds;
 import io.millrace.time.Time;
-import io.millrace.v1.Compacted;
 import java.io.ByteArrayOutputStream;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
@@ -178,7 +178,7 @@ class TailReadTest {
         private void erase(PartitionId id, long offset) {
             StoredBatches.Stored extent = rig.shard.batches().next(id, offset, Long.MAX_VALUE);
             if (extent != null) {
-                assertThat(rig.shard.batches().replace(id, List.of(extent.row()), null, Compacted.getDefaultInstance()))
+                assertThat(rig.shard.batches().replace(id, List.of(extent.row()), null, RemovalAccount.NONE))
                         .isTrue();
                 rig.execute(new ShardCommand.OrderErasure());
             }

@@ -6,11 +6,11 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Lane;
 import io.millrace.error.ErrorCode;
+import io.millrace.replay.RemovalAccount;
 import io.millrace.replication.Isolation;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.storage.index.ExtentRow;
-import io.millrace.v1.Compacted;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -162,7 +162,7 @@ final class PendingFetchTest extends FetchFixture {
         for (long erased : List.of(10L, 12L)) {
             ExtentRow row = Objects.requireNonNull(shard.batches().next(id, erased, Long.MAX_VALUE))
                     .row();
-            assertThat(shard.batches().replace(id, List.of(row), null, Compacted.getDefaultInstance()))
+            assertThat(shard.batches().replace(id, List.of(row), null, RemovalAccount.NONE))
                     .isTrue();
         }
 

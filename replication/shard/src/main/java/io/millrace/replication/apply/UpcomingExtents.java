@@ -1,5 +1,6 @@
 package io.millrace.replication.apply;
 
+import io.millrace.replay.RemovalAccount;
 import io.millrace.replication.apply.ObservedTransaction.Write;
 import io.millrace.replication.state.EpochStart;
 import io.millrace.replication.state.Partition;
@@ -7,7 +8,6 @@ import io.millrace.storage.Family;
 import io.millrace.storage.Rows;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
-import io.millrace.v1.Compacted;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -38,7 +38,7 @@ public final class UpcomingExtents implements ObservedTransaction.Copy {
     private boolean isCleared;
 
     /** Consecutive extents of a partition, all its epochs, and what had been removed from it. */
-    public record Loaded(List<ExtentRow> rows, List<EpochStart> epochs, Compacted compacted) {}
+    public record Loaded(List<ExtentRow> rows, List<EpochStart> epochs, RemovalAccount compacted) {}
 
     /** The place of a partition's rows. Compared by identity. */
     public static final class Window {

@@ -5,6 +5,7 @@ import io.millrace.error.FaultException;
 import io.millrace.record.BatchReader;
 import io.millrace.record.Batches;
 import io.millrace.record.InvalidBatchException;
+import io.millrace.replay.RemovalAccount;
 import io.millrace.replication.clean.Sweep.Swept;
 import io.millrace.replication.extent.Decompression;
 import io.millrace.replication.shard.StoredBatches;
@@ -14,7 +15,6 @@ import io.millrace.replication.state.Cleaning;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.storage.clean.Pace;
-import io.millrace.v1.Compacted;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -240,9 +240,9 @@ public record Compaction(StoredBatches stored, PartitionId partition, Rules rule
         }
 
         @Override
-        public Compacted takeRemoved() {
-            Compacted removed = removals.take();
-            return informsReaders ? removed : Compacted.getDefaultInstance();
+        public RemovalAccount takeRemoved() {
+            RemovalAccount removed = removals.take();
+            return informsReaders ? removed : RemovalAccount.NONE;
         }
 
         @Override

@@ -6,11 +6,11 @@ import io.millrace.record.BatchReader;
 import io.millrace.record.Batches;
 import io.millrace.record.DecodeLimits;
 import io.millrace.record.InvalidBatchException;
+import io.millrace.replay.RemovalAccount;
 import io.millrace.replication.extent.Decompression;
 import io.millrace.replication.shard.StoredBatches.Stored;
 import io.millrace.replication.state.queue.OffsetRuns;
 import io.millrace.storage.index.ExtentRow;
-import io.millrace.v1.Compacted;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -25,7 +25,8 @@ import java.util.List;
  * @param undecoded number of batches whose records cannot be decoded, and so could not be filtered: they are kept
  * @param removed as {@link RecordFilter#takeRemoved}
  */
-record Filtered(ExtentRow row, List<Kept> kept, int dropped, OffsetRuns messages, int undecoded, Compacted removed) {
+record Filtered(
+        ExtentRow row, List<Kept> kept, int dropped, OffsetRuns messages, int undecoded, RemovalAccount removed) {
 
     record Kept(long baseOffset, long lastOffset, int records, ByteBuffer batch) {}
 

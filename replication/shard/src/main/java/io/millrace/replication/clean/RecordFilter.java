@@ -1,7 +1,7 @@
 package io.millrace.replication.clean;
 
 import io.millrace.record.BatchReader;
-import io.millrace.v1.Compacted;
+import io.millrace.replay.RemovalAccount;
 
 /** Decides which stored records are dropped. */
 @FunctionalInterface
@@ -27,7 +27,7 @@ public interface RecordFilter {
     default void skipped() {}
 
     /** Returns what readers must learn about the records that were dropped since the last call. */
-    default Compacted takeRemoved() {
-        return Compacted.getDefaultInstance();
+    default RemovalAccount takeRemoved() {
+        return RemovalAccount.NONE;
     }
 }

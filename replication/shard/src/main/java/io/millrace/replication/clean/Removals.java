@@ -1,11 +1,14 @@
 package io.millrace.replication.clean;
 
-import io.millrace.replay.CompactionGaps;
-import io.millrace.v1.Compacted;
+import io.millrace.replay.RemovalAccount;
+import java.util.ArrayList;
+import java.util.List;
 
 /** Collects what a filter drops from a compacted partition, in offset order. Used by one thread. */
 final class Removals {
-    private Compacted.Builder account = Compacted.newBuilder();
+    private final List<RemovalAccount.Range> ranges = new ArrayList<>();
+    private long expiredBelow;
+    private long erasedBelow;
 
     // The last range of superseded records, which can still grow. There is none while newest is negative.
     private long first;
@@ -24,28 +27,27 @@ final class Removals {
     }
 
     void expired(long tombstone) {
-        account.setExpiredBelow(Math.max(account.getExpiredBelow(), tombstone + 1));
+        expiredBelow = Math.max(expiredBelow, tombstone + 1);
     }
 
     /** Notes a tombstone that is erased, or the highest offset that a missing one can have. */
     void erased(long tombstone) {
-        account.setErasures(1).setErasedBelow(Math.max(account.getErasedBelow(), tombstone + 1));
+        erasedBelow = Math.max(erasedBelow, tombstone + 1);
     }
 
     /** Returns what was noted since the last call. */
-    Compacted take() {
+    RemovalAccount take() {
         closeRange();
-        Compacted taken = CompactionGaps.plus(Compacted.getDefaultInstance(), account.build());
-        account = Compacted.newBuilder();
+        RemovalAccount taken = RemovalAccount.of(expiredBelow, erasedBelow, ranges);
+        ranges.clear();
+        expiredBelow = 0;
+        erasedBelow = 0;
         return taken;
     }
 
     private void closeRange() {
         if (newest >= 0) {
-            account.addSuperseded(Compacted.Superseded.newBuilder()
-                    .setFirst(first)
-                    .setLast(last)
-                    .setNewest(newest));
+            ranges.add(new RemovalAccount.Range(first, last, newest));
             newest = -1;
         }
     }

@@ -1,7 +1,7 @@
 package io.millrace.replication.clean;
 
 import io.millrace.record.BatchReader;
-import io.millrace.v1.Compacted;
+import io.millrace.replay.RemovalAccount;
 
 /**
  * Erases records from a compacted partition, and tells its readers what they can have missed. It needs formats 5. Used by
@@ -58,7 +58,7 @@ public final class ReportedErasure implements RecordFilter {
     }
 
     @Override
-    public Compacted takeRemoved() {
+    public RemovalAccount takeRemoved() {
         return removals.take();
     }
 }

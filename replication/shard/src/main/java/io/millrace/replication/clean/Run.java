@@ -1,12 +1,11 @@
 package io.millrace.replication.clean;
 
 import io.millrace.record.BatchFilter;
-import io.millrace.replay.CompactionGaps;
+import io.millrace.replay.RemovalAccount;
 import io.millrace.replication.shard.StoredBatches.Remainder;
 import io.millrace.replication.shard.StoredBatches.Stored;
 import io.millrace.replication.state.queue.OffsetRuns;
 import io.millrace.storage.index.ExtentRow;
-import io.millrace.v1.Compacted;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +29,7 @@ final class Run {
     private final List<ExtentRow> replaced = new ArrayList<>();
     private final List<ByteBuffer> batches = new ArrayList<>();
     private final OffsetRuns messages = new OffsetRuns();
-    private Compacted removed = Compacted.getDefaultInstance();
+    private RemovalAccount removed = RemovalAccount.NONE;
     private long baseOffset;
     private long lastOffset;
     private int length;
@@ -59,7 +58,7 @@ final class Run {
         replaced.add(extent.row());
         dropped += extent.dropped();
         messages.addAll(extent.messages());
-        removed = CompactionGaps.plus(removed, extent.removed());
+        removed = removed.plus(extent.removed());
         for (Filtered.Kept kept : extent.kept()) {
             if (batches.isEmpty()) {
                 baseOffset = kept.baseOffset();
@@ -91,7 +90,7 @@ final class Run {
     }
 
     /** As {@link Filtered#removed}. */
-    Compacted removed() {
+    RemovalAccount removed() {
         return removed;
     }
 

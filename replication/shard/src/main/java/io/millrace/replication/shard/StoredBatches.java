@@ -1,6 +1,7 @@
 package io.millrace.replication.shard;
 
 import io.millrace.error.FaultException;
+import io.millrace.replay.RemovalAccount;
 import io.millrace.replication.Executed;
 import io.millrace.replication.apply.PartitionTable;
 import io.millrace.replication.extent.BlockPendingException;
@@ -36,7 +37,6 @@ import io.millrace.storage.PartitionIndex;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
-import io.millrace.v1.Compacted;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -222,7 +222,8 @@ public record StoredBatches(
      * @param removed as in {@link ReplaceBatches}
      * @return false: the extents had changed since, and nothing was done
      */
-    public boolean replace(PartitionId id, List<ExtentRow> replaced, @Nullable Remainder remainder, Compacted removed) {
+    public boolean replace(
+            PartitionId id, List<ExtentRow> replaced, @Nullable Remainder remainder, RemovalAccount removed) {
         ExtentRow first = replaced.get(0);
         long last = replaced.get(replaced.size() - 1).lastOffset();
         long seen = ExtentRows.digest(replaced);
@@ -266,8 +267,7 @@ public record StoredBatches(
             return found;
         });
         return trimmed.isEmpty()
-                || (replace(id, trimmed, null, Compacted.getDefaultInstance())
-                        && trimmed.size() < Expiry.EXTENTS_AT_ONCE);
+                || (replace(id, trimmed, null, RemovalAccount.NONE) && trimmed.size() < Expiry.EXTENTS_AT_ONCE);
     }
 
     /**

@@ -1,7 +1,7 @@
 package io.millrace.replication.state;
 
+import io.millrace.replay.RemovalAccount;
 import io.millrace.replication.state.mode.WriteState;
-import io.millrace.v1.Compacted;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +39,7 @@ public record Partition(
         MarkerBounds markers,
         WriteState write,
         @Nullable TimeOrder times,
-        Compacted compacted) {
+        RemovalAccount compacted) {
 
     /** Creates a partition in its state before the first write. */
     public static Partition fresh(ShardCommand.NewPartition made, int handle) {
@@ -61,7 +61,7 @@ public record Partition(
                 MarkerBounds.NONE,
                 WriteState.of(made.mode(), made.modeVersion()),
                 null,
-                Compacted.getDefaultInstance());
+                RemovalAccount.NONE);
     }
 
     /** Returns the leader epoch of records that are written in a Raft term. */
@@ -140,7 +140,7 @@ public record Partition(
         return copy().times(next).build();
     }
 
-    public Partition with(Compacted next) {
+    public Partition with(RemovalAccount next) {
         return copy().compacted(next).build();
     }
 
@@ -222,7 +222,7 @@ public record Partition(
         private int leaderEpoch = Partition.this.leaderEpoch;
         private WriteState write = Partition.this.write;
         private @Nullable TimeOrder times = Partition.this.times;
-        private Compacted compacted = Partition.this.compacted;
+        private RemovalAccount compacted = Partition.this.compacted;
 
         Builder id(PartitionId value) {
             id = value;
@@ -274,7 +274,7 @@ public record Partition(
             return this;
         }
 
-        Builder compacted(Compacted value) {
+        Builder compacted(RemovalAccount value) {
             compacted = value;
             return this;
         }

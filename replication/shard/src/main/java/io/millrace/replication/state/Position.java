@@ -1,8 +1,7 @@
 package io.millrace.replication.state;
 
-import io.millrace.replay.CompactionGaps;
-import io.millrace.v1.Compacted;
-import io.millrace.v1.Horizon;
+import io.millrace.replay.GroupHorizon;
+import io.millrace.replay.RemovalAccount;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +27,7 @@ public record Position(
         long changedAtMicros,
         Origin origin,
         List<Pending> pending,
-        Horizon horizon) {
+        GroupHorizon horizon) {
     public static final int MAX_METADATA_BYTES = 4096;
     public static final int MAX_PENDING = 8;
 
@@ -51,16 +50,7 @@ public record Position(
             String metadata,
             long changedAtMicros,
             Origin origin) {
-        this(
-                offset,
-                ownerEpoch,
-                owner,
-                leaderEpoch,
-                metadata,
-                changedAtMicros,
-                origin,
-                List.of(),
-                Horizon.getDefaultInstance());
+        this(offset, ownerEpoch, owner, leaderEpoch, metadata, changedAtMicros, origin, List.of(), GroupHorizon.NONE);
     }
 
     /**
@@ -113,25 +103,23 @@ public record Position(
                 horizon);
     }
 
-    public Position with(Horizon other) {
+    public Position with(GroupHorizon other) {
         return new Position(offset, ownerEpoch, owner, leaderEpoch, metadata, changedAtMicros, origin, pending, other);
     }
 
     /** Returns the horizon of a reader that begins at the position now. A group has seen only what it has committed. */
-    public Horizon horizonAt(Compacted now) {
-        return origin == Origin.INITIAL || isReset() || followsLogStart() || offset == 0
-                ? CompactionGaps.horizon(now)
-                : horizon;
+    public GroupHorizon horizonAt(RemovalAccount now) {
+        return origin == Origin.INITIAL || isReset() || followsLogStart() || offset == 0 ? now.horizon() : horizon;
     }
 
     /** Returns the horizon after a commit. Kafka's consumers claim nothing, and begin again by committing a lower offset. */
-    public Horizon horizonAfter(long committed, Compacted now) {
-        return owner != null ? horizon : committed < offset ? CompactionGaps.horizon(now) : horizonAt(now);
+    public GroupHorizon horizonAfter(long committed, RemovalAccount now) {
+        return owner != null ? horizon : committed < offset ? now.horizon() : horizonAt(now);
     }
 
     /** Returns whether the group may have seen a key whose tombstone was removed before the group read it. */
-    public boolean missesDeletions(Compacted now) {
-        return CompactionGaps.missesDeletions(now, horizonAt(now), offset);
+    public boolean missesDeletions(RemovalAccount now) {
+        return now.hidesDeletions(horizonAt(now), offset);
     }
 
     /** How the offset was set. The numbers are stored in rows and never change. */

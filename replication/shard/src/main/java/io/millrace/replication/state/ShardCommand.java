@@ -1,13 +1,13 @@
 package io.millrace.replication.state;
 
 import io.millrace.internal.v1.RestoreRowsCommand;
+import io.millrace.replay.GroupHorizon;
+import io.millrace.replay.RemovalAccount;
 import io.millrace.replication.state.expiry.ProducerExpiry;
 import io.millrace.replication.state.mode.WriteMode;
 import io.millrace.replication.state.mode.WriteState;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueResult;
-import io.millrace.v1.Compacted;
-import io.millrace.v1.Horizon;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.List;
@@ -340,7 +340,13 @@ public sealed interface ShardCommand<R extends CommandResult> {
      *     none
      */
     record PositionClaimed(
-            long ownerEpoch, long position, long logStart, long logEnd, long lostFrom, long lostTo, Horizon horizon)
+            long ownerEpoch,
+            long position,
+            long logStart,
+            long logEnd,
+            long lostFrom,
+            long lostTo,
+            GroupHorizon horizon)
             implements CommandResult {}
 
     /**
@@ -450,10 +456,10 @@ public sealed interface ShardCommand<R extends CommandResult> {
             int length,
             int batches,
             int records,
-            Compacted removed)
+            RemovalAccount removed)
             implements ShardCommand<BatchesReplaced> {
         /** Creates a command that removes the batches without a replacement. */
-        public static ReplaceBatches byNothing(int partition, long from, long to, long seen, Compacted removed) {
+        public static ReplaceBatches byNothing(int partition, long from, long to, long seen, RemovalAccount removed) {
             return new ReplaceBatches(partition, from, to, seen, 0, 0, 0, 0, 0, removed);
         }
 

@@ -2,12 +2,12 @@ package io.millrace.replication.apply;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.replay.RemovalAccount;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.mode.WriteState;
 import io.millrace.testing.Seeds;
-import io.millrace.v1.Compacted;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -101,6 +101,6 @@ class PartitionTableTest {
                 before.markers(),
                 WriteState.INITIAL,
                 null,
-                Compacted.getDefaultInstance());
+                RemovalAccount.NONE);
     }
 }

@@ -12,6 +12,7 @@ import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import io.millrace.replay.GroupHorizon;
 import io.millrace.replication.Appended;
 import io.millrace.replication.GroupStanding;
 import io.millrace.replication.OffsetAtTime;
@@ -31,7 +32,6 @@ import io.millrace.storage.PartitionIndex;
 import io.millrace.storage.SegmentMaintenance.SegmentInfo;
 import io.millrace.storage.index.FileRow;
 import io.millrace.storage.index.FileRows;
-import io.millrace.v1.Horizon;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -224,7 +224,7 @@ class ShardTest {
                             refused -> assertThat(refused.code()).isEqualTo(ErrorCode.POSITION_NOT_READY));
             rig.execute(new ShardCommand.InitPosition(handle, group, 0));
             assertThat(rig.execute(new ShardCommand.ClaimPosition(handle, group, member, 0)))
-                    .isEqualTo(new ShardCommand.PositionClaimed(1, 0, 0, 2, 0, 0, Horizon.getDefaultInstance()));
+                    .isEqualTo(new ShardCommand.PositionClaimed(1, 0, 0, 2, 0, 0, GroupHorizon.NONE));
             rig.execute(new ShardCommand.CommitPosition(handle, group, 1, 2, 1, "note"));
 
             Position position = Objects.requireNonNull(rig.shard.groups().position(P0, group));

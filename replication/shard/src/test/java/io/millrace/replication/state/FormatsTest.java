@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
+import io.millrace.replay.GroupHorizon;
+import io.millrace.replay.RemovalAccount;
 import io.millrace.replication.state.codec.FactsCodec;
 import io.millrace.replication.state.codec.HeaderCodec;
 import io.millrace.replication.state.command.CommandTypes;
@@ -30,8 +32,6 @@ import io.millrace.replication.state.row.SubscriptionRow;
 import io.millrace.storage.Family;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.index.MemoryRows;
-import io.millrace.v1.Compacted;
-import io.millrace.v1.Horizon;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -69,7 +69,7 @@ class FormatsTest {
             Partition.MarkerBounds.NONE,
             WriteState.INITIAL,
             null,
-            Compacted.getDefaultInstance());
+            RemovalAccount.NONE);
     /** As version 1 had it: the checksum begins where the row ends. */
     private static final Partition PARTITION_1 = new Partition(
             Histories.partition(3),
@@ -88,7 +88,7 @@ class FormatsTest {
             Partition.MarkerBounds.NONE,
             WriteState.INITIAL,
             null,
-            Compacted.getDefaultInstance());
+            RemovalAccount.NONE);
 
     private static final Producer PRODUCER = new Producer(
             (short) 3, 0, -1, List.of(new Producer.Batch(0, 4, 100, 77, 0), new Producer.Batch(5, 5, 105, 88, 0)));
@@ -162,9 +162,8 @@ class FormatsTest {
             HEADER.timeMicros(),
             List.of(),
             List.of(
-                    new ShardCommand.ReplaceBatches(
-                            1, 100, 199, -7, 120, 150, 4096, 2, 17, Compacted.getDefaultInstance()),
-                    ShardCommand.ReplaceBatches.byNothing(1, 200, 299, 7, Compacted.getDefaultInstance()),
+                    new ShardCommand.ReplaceBatches(1, 100, 199, -7, 120, 150, 4096, 2, 17, RemovalAccount.NONE),
+                    ShardCommand.ReplaceBatches.byNothing(1, 200, 299, 7, RemovalAccount.NONE),
                     new ShardCommand.MarkCompacted(1, 300, 123_456, 280, false),
                     new ShardCommand.OrderErasure(),
                     new ShardCommand.FillLog(3)));
@@ -187,16 +186,10 @@ class FormatsTest {
 
     private static final MembersRow.Stored STORED_MEMBERS = new MembersRow.Stored(7, 2, new byte[] {1, 2, 3});
 
-    private static final Compacted COMPACTED = Compacted.newBuilder()
-            .setCompactedTo(9)
-            .setExpiredBelow(8)
-            .setErasures(2)
-            .setErasedBelow(7)
-            .addSuperseded(
-                    Compacted.Superseded.newBuilder().setFirst(1).setLast(3).setNewest(5))
-            .build();
-    private static final Horizon HORIZON =
-            Horizon.newBuilder().setCompactedTo(9).setErasures(2).build();
+    private static final RemovalAccount COMPACTED = RemovalAccount.of(8, 7, List.of(new RemovalAccount.Range(1, 3, 5)))
+            .plus(RemovalAccount.of(0, 1, List.of()))
+            .within(9, 100);
+    private static final GroupHorizon HORIZON = new GroupHorizon(9, 2);
 
     private static final Cleaning CLEANED = new Cleaning(3, 300, 123_456, 1_700_000_000_000_000L, 280, 77);
     private static final EntryHeader TRIM = new EntryHeader(

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.replay.GroupHorizon;
 import io.millrace.replication.state.CommandResult.Refused;
 import io.millrace.replication.state.ShardCommand.PositionClaimed;
 import io.millrace.replication.state.ShardCommand.PositionCommitted;
@@ -12,7 +13,6 @@ import io.millrace.replication.state.row.PositionRow;
 import io.millrace.storage.Family;
 import io.millrace.storage.index.MemoryRows;
 import io.millrace.testing.Seeds;
-import io.millrace.v1.Horizon;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -65,13 +65,13 @@ class PositionRulesTest {
     void fencesTheOwnerBefore() {
         execute(new ShardCommand.InitPosition(HANDLE, GROUP, 2));
         assertThat(execute(new ShardCommand.ClaimPosition(HANDLE, GROUP, ANN, 0)))
-                .isEqualTo(new PositionClaimed(1, 2, 0, 10, 2, 2, Horizon.getDefaultInstance()));
+                .isEqualTo(new PositionClaimed(1, 2, 0, 10, 2, 2, GroupHorizon.NONE));
         assertThat(execute(new ShardCommand.ClaimPosition(HANDLE, GROUP, ANN, 1)))
                 .as("again by the same")
-                .isEqualTo(new PositionClaimed(1, 2, 0, 10, 2, 2, Horizon.getDefaultInstance()));
+                .isEqualTo(new PositionClaimed(1, 2, 0, 10, 2, 2, GroupHorizon.NONE));
         assertRefused(execute(new ShardCommand.ClaimPosition(HANDLE, GROUP, BOB, 1)), ErrorCode.FENCED);
         assertThat(execute(new ShardCommand.ClaimPosition(HANDLE, GROUP, BOB, 5)))
-                .isEqualTo(new PositionClaimed(5, 2, 0, 10, 2, 2, Horizon.getDefaultInstance()));
+                .isEqualTo(new PositionClaimed(5, 2, 0, 10, 2, 2, GroupHorizon.NONE));
 
         CommandResult late = execute(commit(1, 4));
         assertThat(late)

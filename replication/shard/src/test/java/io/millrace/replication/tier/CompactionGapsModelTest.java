@@ -144,7 +144,7 @@ class CompactionGapsModelTest extends MovablePartition {
         }
 
         assertThat(offsets()).containsExactlyInAnyOrder(1L, 2L);
-        assertThat(rig.status(P0).compacted().getSerializedSize()).isZero();
+        assertThat(rig.status(P0).compacted().wire().getSerializedSize()).isZero();
     }
 
     private int handle() {
@@ -214,7 +214,7 @@ class CompactionGapsModelTest extends MovablePartition {
             }
         }
         stored.retainAll(left);
-        hasJoinedRanges |= rig.status(P0).compacted().getSupersededCount() == 8;
+        hasJoinedRanges |= rig.status(P0).compacted().wire().getSupersededCount() == 8;
         step++;
     }
 
@@ -234,9 +234,9 @@ class CompactionGapsModelTest extends MovablePartition {
                 .setLogEnd(read.status().logEnd())
                 .setLeaderEpoch(read.status().leaderEpoch())
                 .setBatches(ByteString.copyFrom(read.batches()));
-        return (read.status().compacted().getSerializedSize() == 0
+        return (read.status().compacted().wire().getSerializedSize() == 0
                         ? result
-                        : result.setCompacted(read.status().compacted()))
+                        : result.setCompacted(read.status().compacted().wire()))
                 .build();
     }
 
@@ -246,7 +246,9 @@ class CompactionGapsModelTest extends MovablePartition {
                 .setOffset(query.getPoint().hasOffset() ? query.getPoint().getOffset() : status.logEnd())
                 .setLeaderEpoch(status.leaderEpoch())
                 .setLogEnd(status.logEnd());
-        return List.of((status.compacted().getSerializedSize() == 0 ? answer : answer.setCompacted(status.compacted()))
+        return List.of((status.compacted().wire().getSerializedSize() == 0
+                        ? answer
+                        : answer.setCompacted(status.compacted().wire()))
                 .build());
     }
 
@@ -324,11 +326,12 @@ class CompactionGapsModelTest extends MovablePartition {
             if (claim.position() == 0) {
                 begin();
             }
-            Mark mark = CompactionGaps.marked(Bookmarks.mark(claim.position(), -1), claim.horizon());
+            Mark mark = CompactionGaps.marked(
+                    Bookmarks.mark(claim.position(), -1), claim.horizon().wire());
             boolean isExplained = position().missesDeletions(rig.status(P0).compacted());
             assertThat(isExplained)
                     .isEqualTo(CompactionGaps.missesDeletions(
-                            rig.status(P0).compacted(), mark.getHorizon(), mark.getNext()));
+                            rig.status(P0).compacted().wire(), mark.getHorizon(), mark.getNext()));
             return new Bound.Committed(Map.of(0, mark));
         }
 

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.BatchValidator;
+import io.millrace.replay.GroupHorizon;
+import io.millrace.replay.RemovalAccount;
 import io.millrace.replication.state.AppendPart;
 import io.millrace.replication.state.EntryHeader;
 import io.millrace.replication.state.Partition;
@@ -40,8 +42,6 @@ import io.millrace.replication.state.transaction.TransactionCommand.WriteMarkers
 import io.millrace.storage.Family;
 import io.millrace.storage.Rows;
 import io.millrace.storage.index.MemoryRows;
-import io.millrace.v1.Compacted;
-import io.millrace.v1.Horizon;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -159,7 +159,7 @@ class TransactionFormatsTest {
                 new MarkerBounds(18, 19, 17),
                 WriteState.INITIAL,
                 null,
-                Compacted.getDefaultInstance());
+                RemovalAccount.NONE);
         PartitionRow.put(rows, partition);
         assertThat(PartitionRow.get(rows, 1)).isEqualTo(partition);
         Position position = new Position(
@@ -171,7 +171,7 @@ class TransactionFormatsTest {
                 1,
                 Position.Origin.COMMITTED,
                 List.of(new Position.Pending(7, 5, 4, 6, "m")),
-                Horizon.getDefaultInstance());
+                GroupHorizon.NONE);
         PositionRow.put(rows, 1, GROUP, position);
         assertThat(PositionRow.get(rows, 1, GROUP)).isEqualTo(position);
         return rows;

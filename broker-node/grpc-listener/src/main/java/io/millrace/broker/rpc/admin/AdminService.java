@@ -200,7 +200,10 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
                 response.addTopics(
                         size == null
                                 ? described
-                                : described.toBuilder().setRecords(size.records()).setBytes(size.bytes()).build());
+                                : described.toBuilder()
+                                        .setRecords(size.records())
+                                        .setBytes(size.bytes())
+                                        .build());
             }
             return response.build();
         });

@@ -12,8 +12,8 @@ final class Statuses {
                 .setLogEnd(status.logEnd())
                 .setLastStableOffset(status.lastStableOffset())
                 .setLeaderEpoch(status.leaderEpoch());
-        if (status.compacted().getSerializedSize() > 0) {
-            result.setCompacted(status.compacted());
+        if (!status.compacted().isEmpty()) {
+            result.setCompacted(status.compacted().wire());
         }
     }
 }

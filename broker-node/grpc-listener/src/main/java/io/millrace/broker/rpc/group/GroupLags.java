@@ -34,7 +34,8 @@ record GroupLags(GroupInspector inspector, Deadlines deadlines) {
         for (GroupPartition one : group.partitions()) {
             TopicLag.Builder sum = byTopic.computeIfAbsent(
                     one.topic(), name -> TopicLag.newBuilder().setTopic(name));
-            sum.setPartitions(sum.getPartitions() + 1).setRecords(sum.getRecords() + one.standing().lag().records())
+            sum.setPartitions(sum.getPartitions() + 1)
+                    .setRecords(sum.getRecords() + one.standing().lag().records())
                     .setMillis(Math.max(sum.getMillis(), one.standing().lag().millis()))
                     .setOutOfRange(sum.getOutOfRange()
                             || (!group.summary().isShare()

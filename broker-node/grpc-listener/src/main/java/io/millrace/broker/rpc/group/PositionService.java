@@ -96,8 +96,8 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
         if (answer instanceof Positions.Answer.Value<ShardCommand.PositionClaimed> value) {
             ShardCommand.PositionClaimed claimed = value.value();
             ClaimResult.Builder result = ClaimResult.newBuilder();
-            if (claimed.horizon().getSerializedSize() > 0) {
-                result.setHorizon(claimed.horizon());
+            if (!claimed.horizon().isEmpty()) {
+                result.setHorizon(claimed.horizon().wire());
             }
             return result.setPosition(claimed.position())
                     .setOwnerEpoch(claimed.ownerEpoch())
@@ -211,8 +211,8 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
         if (answer instanceof Positions.Answer.Value<Positions.Standing> value) {
             GroupStanding standing = value.value().group();
             Position position = standing.position();
-            if (position.horizon().getSerializedSize() > 0) {
-                result.setHorizon(position.horizon());
+            if (!position.horizon().isEmpty()) {
+                result.setHorizon(position.horizon().wire());
             }
             return result.setPosition(standing.offset())
                     .setOwnerEpoch(position.ownerEpoch())

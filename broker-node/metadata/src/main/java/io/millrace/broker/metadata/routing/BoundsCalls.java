@@ -63,7 +63,8 @@ record BoundsCalls(Partitions partitions, Router router) {
                 deadlineNanos,
                 scope -> router.byLeader(
                         scope, byShard.keySet(), CallTarget::shard, CallPolicy.QUICK_FAILOVER, (leader, shards) -> {
-                            BoundsRequest.Builder request = BoundsRequest.newBuilder().setShard(leader.shard());
+                            BoundsRequest.Builder request =
+                                    BoundsRequest.newBuilder().setShard(leader.shard());
                             byShard.getOrDefault(leader.shard(), List.of())
                                     .forEach(id -> request.addSummedTopicIds(IdBytes.of(id)));
                             return leader.call(PeerServiceGrpc.getBoundsMethod(), request.build())
@@ -217,7 +218,8 @@ record BoundsCalls(Partitions partitions, Router router) {
     private BoundsResponse sums(BoundsRequest request) {
         Shard led = partitions.shard(request.getShard());
         if (led.reassignments().isInCutover()) {
-            throw Faults.unavailable("shard/" + request.getShard(), "A partition is moving to another shard. Try again.");
+            throw Faults.unavailable(
+                    "shard/" + request.getShard(), "A partition is moving to another shard. Try again.");
         }
         Map<UUID, TopicStatus> stored = Maps.uniqueIndex(led.topics(), TopicStatus::topic);
         BoundsResponse.Builder response = BoundsResponse.newBuilder();

@@ -1,7 +1,7 @@
 package io.millrace.replication.state.command;
 
 import io.millrace.error.ErrorCode;
-import io.millrace.replay.CompactionGaps;
+import io.millrace.replay.RemovalAccount;
 import io.millrace.replication.state.Cleaning;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Partition;
@@ -17,7 +17,6 @@ import io.millrace.storage.Rows;
 import io.millrace.storage.index.AppendTimes;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
-import io.millrace.v1.Compacted;
 import java.util.List;
 
 /**
@@ -50,23 +49,15 @@ final class BatchReplacement {
                 command.length() == 0 ? null : row(command, context.payload(), replaced),
                 context.raftIndex());
         BlockRows.replaced(rows, replaced);
-        count(rows, after(command.removed(), partition, rows), replaced, command.records(), command.length());
+        Partition accounted = command.removed().isEmpty() ? partition : after(command.removed(), partition, rows);
+        count(rows, accounted, replaced, command.records(), command.length());
         return new ShardCommand.BatchesReplaced(true);
     }
 
-    /**
-     * Adds a removal to the account of a partition. That takes the offset from the last compaction, which may have ended
-     * before formats 5. A removal can concern readers at the log end, but none that have read a later record.
-     */
-    private static Partition after(Compacted removed, Partition partition, Rows rows) {
-        if (removed.getSerializedSize() == 0) {
-            return partition;
-        }
-        Compacted more = removed.toBuilder()
-                .setCompactedTo(CleaningRow.get(rows, partition.handle()).compactedTo())
-                .setErasedBelow(Math.min(removed.getErasedBelow(), partition.logEnd() + 1))
-                .build();
-        return partition.with(CompactionGaps.plus(partition.compacted(), more));
+    /** Adds a removal to the account of a partition, with the offset of the last compaction. That may have ended before formats 5. */
+    private static Partition after(RemovalAccount removed, Partition partition, Rows rows) {
+        long compactedTo = CleaningRow.get(rows, partition.handle()).compactedTo();
+        return partition.with(partition.compacted().plus(removed.within(compactedTo, partition.logEnd())));
     }
 
     /** Updates the sums of a partition whose extents were replaced by one with these records and bytes. */
@@ -113,9 +104,7 @@ final class BatchReplacement {
         Cleaning before = CleaningRow.get(rows, command.partition());
         CleaningRow.put(rows, command.partition(), before.compacted(command, context.timeMicros()));
         if (command.informsReaders()) {
-            Compacted covered =
-                    Compacted.newBuilder().setCompactedTo(command.to()).build();
-            PartitionRow.put(rows, after(covered, partition, rows));
+            PartitionRow.put(rows, after(RemovalAccount.NONE, partition, rows));
             context.changedPartitions().accept(command.partition());
         }
         AbortedRows.delete(rows, partition, before.compactedTo(), command.to());

@@ -4,6 +4,7 @@ import static io.millrace.replication.state.command.WireValues.bytes;
 import static io.millrace.replication.state.command.WireValues.uuid;
 
 import com.google.protobuf.ByteString;
+import io.millrace.replay.RemovalAccount;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.ShardCommand.ErasureOrdered;
 import io.millrace.replication.state.ShardCommand.FillLog;
@@ -22,7 +23,7 @@ final class MaintenanceCommands {
             CommandType.of(
                     ReplaceBatches.class,
                     wire -> wire.getReplaceBatchesBuilder(),
-                    (c, out) -> (c.removed().getSerializedSize() == 0 ? out : out.setRemoved(c.removed()))
+                    (c, out) -> out.setRemoved(c.removed().bytes())
                             .setPartition(c.partition())
                             .setFrom(c.from())
                             .setTo(c.to())
@@ -88,6 +89,10 @@ final class MaintenanceCommands {
     private MaintenanceCommands() {}
 
     private static ReplaceBatches decode(io.millrace.internal.v1.ReplaceBatches in) {
+        RemovalAccount removed = RemovalAccount.parse(in.getRemoved());
+        if (removed == null) {
+            throw new UnknownEntryException("invalid account of removed records in a replacement of batches");
+        }
         ReplaceBatches command = new ReplaceBatches(
                 in.getPartition(),
                 in.getFrom(),
@@ -98,7 +103,7 @@ final class MaintenanceCommands {
                 in.getLength(),
                 in.getBatches(),
                 in.getRecords(),
-                in.getRemoved());
+                removed);
         if (!command.isSound()) {
             throw new UnknownEntryException("inconsistent replacement of batches: " + command);
         }

@@ -8,7 +8,7 @@ import static io.millrace.replication.state.command.WireValues.wire;
 
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
-import io.millrace.replay.CompactionGaps;
+import io.millrace.replay.GroupHorizon;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.CommandResult.Refused;
 import io.millrace.replication.state.Partition;
@@ -31,7 +31,6 @@ import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.replication.state.row.PositionRow;
 import io.millrace.replication.state.row.RowBytes;
 import io.millrace.storage.Rows;
-import io.millrace.v1.Horizon;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -153,7 +152,7 @@ public final class PositionCommands {
         if (!known.pending().isEmpty()) {
             return unstable();
         }
-        Horizon horizon = again ? known.horizon() : known.horizonAt(partition.compacted());
+        GroupHorizon horizon = again ? known.horizon() : known.horizonAt(partition.compacted());
         if (!again) {
             PositionRow.put(
                     rows,
@@ -269,7 +268,7 @@ public final class PositionCommands {
 
     private static CommandResult store(StorePositions command, long time, Rows rows) {
         List<Integer> handles = new ArrayList<>();
-        List<Horizon> horizons = new ArrayList<>();
+        List<GroupHorizon> horizons = new ArrayList<>();
         for (StoredPosition one : command.positions()) {
             Partition partition = PartitionRow.find(rows, one.partition());
             if (partition == null) {
@@ -283,7 +282,7 @@ public final class PositionCommands {
             handles.add(partition.handle());
             horizons.add(
                     known == null
-                            ? CompactionGaps.horizon(partition.compacted())
+                            ? partition.compacted().horizon()
                             : known.horizonAfter(one.position(), partition.compacted()));
         }
         for (int i = 0; i < handles.size(); i++) {

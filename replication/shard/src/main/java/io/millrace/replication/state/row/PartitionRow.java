@@ -1,6 +1,7 @@
 package io.millrace.replication.state.row;
 
-import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.ByteString;
+import io.millrace.replay.RemovalAccount;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.Partition.MarkerBounds;
 import io.millrace.replication.state.PartitionId;
@@ -10,7 +11,6 @@ import io.millrace.replication.state.mode.WriteMode;
 import io.millrace.replication.state.mode.WriteState;
 import io.millrace.storage.Family;
 import io.millrace.storage.Rows;
-import io.millrace.v1.Compacted;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * read-only or a mirror uses it. Version 5 (formats 5) also adds the {@link TimeOrder}: highest deleted timestamp i64,
  * whether it covers all deleted records u8, both ends of the deleted offsets without records i64, the number of steps u8, and
  * for each step its end i64 and bits u8. Version 6 (formats 5) is used only in a compacted topic. It has the length u16 and the bytes
- * of the message {@link Compacted}, and then a whole value of another version.
+ * of its {@link RemovalAccount}, and then a whole value of another version.
  * Version 7 (formats 5), of a partition that was split, is version 5 with the topic's number of partitions i32 after the promotion
  * offset. Its {@link TimeOrder} may be absent.
  *
@@ -122,12 +122,13 @@ public final class PartitionRow {
 
     public static byte[] encode(Partition partition) {
         byte[] plain = encodePlain(partition);
-        int size = partition.compacted().getSerializedSize();
+        ByteString account = partition.compacted().bytes();
+        int size = account.size();
         return size == 0
                 ? plain
                 : RowBytes.bytes(RowBytes.value(VERSION_COMPACTED, 2 + size + plain.length)
                         .putShort((short) size)
-                        .put(partition.compacted().toByteArray())
+                        .put(account.asReadOnlyByteBuffer())
                         .put(plain));
     }
 
@@ -188,23 +189,20 @@ public final class PartitionRow {
     public static Partition decode(int handle, byte[] value) {
         ByteBuffer in = RowBytes.openUpTo(VERSION_WITH_SPLIT, "partitions", value);
         if (value[0] != VERSION_COMPACTED) {
-            return decodePlain(handle, value, Compacted.getDefaultInstance());
+            return decodePlain(handle, value, RemovalAccount.NONE);
         }
         int size = in.remaining() < 2 ? -1 : Short.toUnsignedInt(in.getShort());
         if (size < 0 || size > in.remaining()) {
             throw RowBytes.corrupt("partitions");
         }
-        try {
-            return decodePlain(
-                    handle,
-                    Arrays.copyOfRange(value, in.position() + size, value.length),
-                    Compacted.parser().parseFrom(value, in.position(), size));
-        } catch (InvalidProtocolBufferException e) {
+        RemovalAccount account = RemovalAccount.parse(ByteString.copyFrom(in, size));
+        if (account == null) {
             throw RowBytes.corrupt("partitions");
         }
+        return decodePlain(handle, Arrays.copyOfRange(value, in.position(), value.length), account);
     }
 
-    private static Partition decodePlain(int handle, byte[] value, Compacted compacted) {
+    private static Partition decodePlain(int handle, byte[] value, RemovalAccount compacted) {
         ByteBuffer in = RowBytes.openUpTo(VERSION_WITH_SPLIT, "partitions", value);
         if (value[0] == VERSION_COMPACTED) {
             throw RowBytes.corrupt("partitions");

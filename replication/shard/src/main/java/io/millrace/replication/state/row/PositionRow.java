@@ -1,9 +1,9 @@
 package io.millrace.replication.state.row;
 
+import io.millrace.replay.GroupHorizon;
 import io.millrace.replication.state.Position;
 import io.millrace.storage.Family;
 import io.millrace.storage.Rows;
-import io.millrace.v1.Horizon;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -150,8 +150,8 @@ public final class PositionRow {
         for (Position.Pending one : position.pending()) {
             pendingBytes += PENDING_FIXED + RowBytes.sizeOf(one.metadata());
         }
-        Horizon horizon = position.horizon();
-        boolean hasHorizon = horizon.getSerializedSize() > 0;
+        GroupHorizon horizon = position.horizon();
+        boolean hasHorizon = !horizon.isEmpty();
         ByteBuffer out = RowBytes.value(
                         hasHorizon ? VERSION_WITH_HORIZON : RowBytes.VERSION,
                         FIXED + (hasHorizon ? HORIZON_SIZE : 0) + 2 + metadata.length + 2 + pendingBytes)
@@ -162,7 +162,7 @@ public final class PositionRow {
         out.putInt(position.leaderEpoch()).putLong(position.changedAtMicros()).put((byte)
                 position.origin().number());
         if (hasHorizon) {
-            out.putLong(horizon.getCompactedTo()).putLong(horizon.getErasures());
+            out.putLong(horizon.compactedTo()).putLong(horizon.erasures());
         }
         out.putShort((short) metadata.length).put(metadata).putShort((short)
                 position.pending().size());
@@ -189,12 +189,7 @@ public final class PositionRow {
         int leaderEpoch = in.getInt();
         long changedAtMicros = in.getLong();
         Position.Origin origin = origin(in.get());
-        Horizon horizon = hasHorizon
-                ? Horizon.newBuilder()
-                        .setCompactedTo(in.getLong())
-                        .setErasures(in.getLong())
-                        .build()
-                : Horizon.getDefaultInstance();
+        GroupHorizon horizon = hasHorizon ? new GroupHorizon(in.getLong(), in.getLong()) : GroupHorizon.NONE;
         String metadata = RowBytes.text(in, "positions");
         return new Position(
                 offset,

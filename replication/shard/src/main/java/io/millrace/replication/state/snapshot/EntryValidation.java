@@ -1,14 +1,13 @@
 package io.millrace.replication.state.snapshot;
 
 import io.millrace.backup.v1.SnapshotEntry;
-import io.millrace.replay.CompactionGaps;
+import io.millrace.replay.RemovalAccount;
 import io.millrace.replication.state.Position;
 import io.millrace.replication.state.Subscription;
 import io.millrace.replication.state.mode.WriteMode;
 import io.millrace.replication.state.queue.QueueSnapshotRows;
 import io.millrace.replication.state.row.RowBytes;
 import io.millrace.storage.index.AppendTimes;
-import io.millrace.v1.Compacted;
 import java.util.stream.Stream;
 
 /** Checks the entries of a shard's snapshot, so that none can make a replica fail when it is restored. */
@@ -48,9 +47,7 @@ public final class EntryValidation {
                 && partition.getLastStableOffset() <= partition.getLogEnd()
                 && partition.getLeaderEpoch() >= -1
                 && TimeOrderEntries.order(partition.getTimeOrder()).isValid()
-                && partition
-                        .getCompacted()
-                        .equals(CompactionGaps.plus(Compacted.getDefaultInstance(), partition.getCompacted()))
+                && RemovalAccount.parse(partition.getCompacted()) != null
                 && (!partition.hasWriteState() || hasValidWriteState(partition));
     }
 

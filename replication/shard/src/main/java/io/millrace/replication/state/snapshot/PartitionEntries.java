@@ -44,9 +44,7 @@ final class PartitionEntries {
         if (partition.times() != null) {
             entry.setTimeOrder(TimeOrderEntries.entry(partition.times()));
         }
-        if (partition.compacted().getSerializedSize() > 0) {
-            entry.setCompacted(partition.compacted());
-        }
+        entry.setCompacted(partition.compacted().bytes());
         return SnapshotEntry.newBuilder().setPartition(entry).build();
     }
 
@@ -122,9 +120,8 @@ final class PartitionEntries {
                 .setMetadata(position.metadata())
                 .setChangedMicros(position.changedAtMicros())
                 .setOrigin(position.origin().number());
-        if (position.horizon().getSerializedSize() > 0) {
-            entry.setHorizon(position.horizon());
-        }
+        entry.setHorizonCompactedTo(position.horizon().compactedTo())
+                .setHorizonErasures(position.horizon().erasures());
         for (Position.Pending pending : position.pending()) {
             entry.addPendingBuilder()
                     .setProducerId(pending.producerId())

@@ -2,6 +2,8 @@ package io.millrace.replication.state.snapshot;
 
 import io.millrace.backup.v1.SnapshotEntry;
 import io.millrace.internal.v1.RestoreRowsCommand.Part;
+import io.millrace.replay.GroupHorizon;
+import io.millrace.replay.RemovalAccount;
 import io.millrace.replication.state.Cleaning;
 import io.millrace.replication.state.EpochStart;
 import io.millrace.replication.state.Partition;
@@ -110,7 +112,7 @@ final class PartitionRestore {
                 new Partition.MarkerBounds(entry.getMarkersStart(), entry.getMarkersEnd(), entry.getAbortedEnd()),
                 entry.hasWriteState() ? writeState(entry.getWriteState()) : WriteState.INITIAL,
                 entry.hasTimeOrder() ? TimeOrderEntries.order(entry.getTimeOrder()) : null,
-                entry.getCompacted());
+                Objects.requireNonNull(RemovalAccount.parse(entry.getCompacted())));
     }
 
     private static WriteState writeState(SnapshotEntry.WriteState entry) {
@@ -185,7 +187,7 @@ final class PartitionRestore {
                                 one.getLeaderEpoch(),
                                 one.getMetadata()))
                         .toList(),
-                entry.getHorizon());
+                new GroupHorizon(entry.getHorizonCompactedTo(), entry.getHorizonErasures()));
         PositionRow.create(rows, handle, EntryIds.id(entry.getGroupId()), position);
     }
 

@@ -10,6 +10,7 @@ import io.millrace.backup.v1.SnapshotEntry;
 import io.millrace.internal.v1.ConsumerGroupState;
 import io.millrace.internal.v1.GroupMembers;
 import io.millrace.internal.v1.RestoreRowsCommand;
+import io.millrace.replay.RemovalAccount;
 import io.millrace.replication.state.Cleaning;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.EpochStart;
@@ -63,7 +64,6 @@ import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
 import io.millrace.storage.index.MemoryRows;
 import io.millrace.testing.Seeds;
-import io.millrace.v1.Compacted;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -361,7 +361,7 @@ class ShardExportTest {
                 new Partition.MarkerBounds(abortedEnd - 1, abortedEnd, abortedEnd),
                 WriteState.INITIAL,
                 null,
-                Compacted.getDefaultInstance());
+                RemovalAccount.NONE);
     }
 
     private static PartitionId partition(int number) {
