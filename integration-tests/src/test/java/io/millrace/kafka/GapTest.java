@@ -50,12 +50,11 @@ class GapTest {
     private Path directory;
 
     @Test
-    void aConsumerReachesTheEndBehindErasedRecords(@Shared TestBroker shared) throws Exception {
-        KafkaBroker broker = new KafkaBroker(shared);
+    void aConsumerReachesTheEndBehindErasedRecords(@Shared TestBroker broker) throws Exception {
         try (KafkaProducer<String, String> producer =
-                        new KafkaProducer<>(broker.clientConfig(), new StringSerializer(), new StringSerializer());
-                KafkaConsumer<String, String> consumer = new KafkaConsumer<>(
-                        broker.clientConfig(), new StringDeserializer(), new StringDeserializer())) {
+                        new KafkaProducer<>(broker.kafkaConfig(), new StringSerializer(), new StringSerializer());
+                KafkaConsumer<String, String> consumer =
+                        new KafkaConsumer<>(broker.kafkaConfig(), new StringDeserializer(), new StringDeserializer())) {
             for (int i = 0; i < 3; i++) {
                 send(producer, "v" + i);
             }
@@ -75,10 +74,9 @@ class GapTest {
     }
 
     @Test
-    void anOldClientGetsTheLastRecordInFrontOfTheGap(@Shared TestBroker shared) throws Exception {
-        KafkaBroker broker = new KafkaBroker(shared);
+    void anOldClientGetsTheLastRecordInFrontOfTheGap(@Shared TestBroker broker) throws Exception {
         try (KafkaProducer<String, String> producer =
-                new KafkaProducer<>(broker.clientConfig(), new StringSerializer(), new StringSerializer())) {
+                new KafkaProducer<>(broker.kafkaConfig(), new StringSerializer(), new StringSerializer())) {
             for (int i = 0; i < 3; i++) {
                 send(producer, "v" + i);
             }
@@ -98,10 +96,9 @@ class GapTest {
     }
 
     @Test
-    void anOldClientGetsTheRecordsAfterEmptyBatches(@Shared TestBroker shared) throws Exception {
-        KafkaBroker broker = new KafkaBroker(shared);
+    void anOldClientGetsTheRecordsAfterEmptyBatches(@Shared TestBroker broker) throws Exception {
         try (KafkaProducer<String, String> producer =
-                new KafkaProducer<>(broker.clientConfig(), new StringSerializer(), new StringSerializer())) {
+                new KafkaProducer<>(broker.kafkaConfig(), new StringSerializer(), new StringSerializer())) {
             for (String value : List.of("a", "gone", "gone", "b", "gone", "gone", "v".repeat(100_000))) {
                 send(producer, value);
             }
@@ -116,11 +113,10 @@ class GapTest {
     }
 
     @Test
-    void aClientThatIgnoresAStoredGapWaitsForRecords(@Shared TestBroker shared) throws Exception {
-        KafkaBroker broker = new KafkaBroker(shared);
+    void aClientThatIgnoresAStoredGapWaitsForRecords(@Shared TestBroker broker) throws Exception {
         try (KafkaProducer<String, String> producer =
-                        new KafkaProducer<>(broker.clientConfig(), new StringSerializer(), new StringSerializer());
-                Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.port())) {
+                        new KafkaProducer<>(broker.kafkaConfig(), new StringSerializer(), new StringSerializer());
+                Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.kafkaPort())) {
             send(producer, "kept");
             send(producer, "gone");
             empty(broker, 1);
@@ -133,7 +129,7 @@ class GapTest {
     }
 
     /** Replaces a batch by one without records, as a compaction does between batches that it keeps. */
-    private static void empty(KafkaBroker broker, long offset) {
+    private static void empty(TestBroker broker, long offset) {
         Place place = broker.core().partitions().place(Caller.BROKER, null, PARTITION.topic(), 0);
         StoredBatches batches = place.shard().batches();
         StoredBatches.Stored stored = Objects.requireNonNull(batches.next(place.id(), offset, offset + 1));
@@ -144,11 +140,10 @@ class GapTest {
     }
 
     @Test
-    void theRecordsInFrontOfGapsKeepToTheLimitOfTheResponse(@Shared TestBroker shared) throws Exception {
-        KafkaBroker broker = new KafkaBroker(shared);
+    void theRecordsInFrontOfGapsKeepToTheLimitOfTheResponse(@Shared TestBroker broker) throws Exception {
         try (KafkaProducer<String, String> producer =
-                        new KafkaProducer<>(broker.clientConfig(), new StringSerializer(), new StringSerializer());
-                Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.port())) {
+                        new KafkaProducer<>(broker.kafkaConfig(), new StringSerializer(), new StringSerializer());
+                Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.kafkaPort())) {
             send(producer, "v".repeat(10_000));
             send(producer, "last");
             erase(broker, 1);
@@ -167,10 +162,10 @@ class GapTest {
 
     @Test
     void aReaderOfCommittedRecordsPassesAGapInFrontOfAnOpenTransaction() throws Exception {
-        try (KafkaBroker broker = KafkaBroker.start(directory);
+        try (TestBroker broker = TestBroker.startWithKafka(directory);
                 KafkaProducer<String, String> producer =
-                        new KafkaProducer<>(broker.clientConfig(), new StringSerializer(), new StringSerializer());
-                var open = new TransactionClients(broker.clientConfig()).producer("open")) {
+                        new KafkaProducer<>(broker.kafkaConfig(), new StringSerializer(), new StringSerializer());
+                var open = new TransactionClients(broker.kafkaConfig()).producer("open")) {
             send(producer, "kept");
             send(producer, "erased");
             erase(broker, 1);
@@ -181,16 +176,16 @@ class GapTest {
 
     @Test
     void aLinkGetsTheGapEachTimeAndInTheEpochOfItsRecords() throws Exception {
-        try (KafkaBroker broker = KafkaBroker.start(directory);
+        try (TestBroker broker = TestBroker.startWithKafka(directory);
                 KafkaProducer<String, String> producer =
-                        new KafkaProducer<>(broker.clientConfig(), new StringSerializer(), new StringSerializer())) {
+                        new KafkaProducer<>(broker.kafkaConfig(), new StringSerializer(), new StringSerializer())) {
             send(producer, "kept");
             send(producer, "erased");
             erase(broker, 1);
         }
-        try (KafkaBroker broker = KafkaBroker.start(directory);
-                var open = new TransactionClients(broker.clientConfig()).producer("open");
-                Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.port())) {
+        try (TestBroker broker = TestBroker.startWithKafka(directory);
+                var open = new TransactionClients(broker.kafkaConfig()).producer("open");
+                Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.kafkaPort())) {
             TransactionClients.begin(open, "t", "in a later epoch");
             int written = epochOfFirstBatch(socket, 0, false);
             assertThat(epochOfFirstBatch(socket, 1, false)).isGreaterThan(written);
@@ -215,12 +210,12 @@ class GapTest {
                 .partitionLeaderEpoch();
     }
 
-    private static List<String> fetch(KafkaBroker broker, int version, long offset) throws Exception {
+    private static List<String> fetch(TestBroker broker, int version, long offset) throws Exception {
         return fetch(broker, version, offset, "minBytes: 0");
     }
 
-    private static List<String> fetch(KafkaBroker broker, int version, long offset, String fields) throws Exception {
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.port())) {
+    private static List<String> fetch(TestBroker broker, int version, long offset, String fields) throws Exception {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.kafkaPort())) {
             return fetch(socket, version, offset, fields);
         }
     }
@@ -248,7 +243,7 @@ class GapTest {
         producer.send(new ProducerRecord<>(PARTITION.topic(), 0, "k", value)).get(30, TimeUnit.SECONDS);
     }
 
-    private static void erase(KafkaBroker broker, long offset) {
+    private static void erase(TestBroker broker, long offset) {
         ManagedChannel channel = ManagedChannelBuilder.forAddress("127.0.0.1", broker.grpcPort())
                 .usePlaintext()
                 .build();
