@@ -975,6 +975,7 @@ final class FakeBroker implements AutoCloseable {
                 .setName(name)
                 .setId(topic.id)
                 .setPlacement(topic.placement)
+                .setSplits(topic.splits)
                 .setReplication(state.brokers.size());
         KeyRanges ranges = KeyRanges.even(topic.partitions.size());
         for (int i = 0; i < topic.partitions.size(); i++) {

@@ -8,6 +8,7 @@ import io.millrace.record.DecodeLimits;
 import io.millrace.record.LogRecord;
 import io.millrace.v1.Endpoint;
 import io.millrace.v1.Placement;
+import io.millrace.v1.TopicSplits;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -45,6 +46,7 @@ final class FakeState {
         final Placement placement;
         final List<FakePartition> partitions = new ArrayList<>();
         final List<Leader> leaders = new ArrayList<>();
+        final TopicSplits.Builder splits = TopicSplits.newBuilder();
 
         FakeTopic(int count, Placement placement, long number, int brokers) {
             this.id = ByteString.copyFrom(
@@ -85,6 +87,21 @@ final class FakeState {
             topic.leaders.add(new Leader(topic.partitions.size() % brokers.size() + 1, 7));
             topic.partitions.add(new FakePartition());
             coordinator.share();
+        }
+    }
+
+    /** Adds a partition that continues keys of a parent, and returns their split. */
+    TopicSplits.Split split(String name, int parent) {
+        synchronized (lock) {
+            FakeTopic topic = find(name);
+            TopicSplits.Split split = TopicSplits.Split.newBuilder()
+                    .setPartition(topic.partitions.size())
+                    .setParent(parent)
+                    .setOffset(topic.partitions.get(parent).logEnd())
+                    .build();
+            topic.splits.addSplits(split);
+            addPartition(name);
+            return split;
         }
     }
 

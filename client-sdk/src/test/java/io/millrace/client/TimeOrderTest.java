@@ -9,6 +9,7 @@ import io.millrace.record.BatchBuilder;
 import io.millrace.record.Compression;
 import io.millrace.testing.AlsoNightly;
 import io.millrace.testing.Seeds;
+import io.millrace.v1.TopicSplits;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -16,7 +17,9 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.LongPredicate;
@@ -38,6 +41,7 @@ class TimeOrderTest {
             .build();
 
     private final FakeCluster cluster = new FakeCluster();
+    private final Map<Integer, TopicSplits.Split> splits = new HashMap<>();
 
     private record Seen(int partition, long offset, long timestamp, int valueBytes) {
         static Seen of(ConsumerRecord record) {
@@ -71,7 +75,7 @@ class TimeOrderTest {
         cluster.brokers.get(0).with("t", partition, action);
     }
 
-    /** The oracle: always takes the oldest of the first records. */
+    /** The oracle: always takes the oldest of the first records, except those of partitions that wait for a parent. */
     private List<Seen> merged(LongPredicate includesTime) {
         List<Deque<Seen>> logs = IntStream.range(0, cluster.partitions())
                 .<Deque<Seen>>mapToObj(partition -> new ArrayDeque<>(cluster.records(partition).stream()
@@ -86,7 +90,7 @@ class TimeOrderTest {
         List<Seen> merged = new ArrayList<>();
         while (logs.stream().anyMatch(log -> !log.isEmpty())) {
             merged.add(logs.stream()
-                    .filter(log -> !log.isEmpty())
+                    .filter(log -> !log.isEmpty() && !waits(log.getFirst().partition(), logs))
                     .min(Comparator.comparingLong(
                                     (Deque<Seen> log) -> log.getFirst().timestamp())
                             .thenComparingInt(log -> log.getFirst().partition()))
@@ -94,6 +98,15 @@ class TimeOrderTest {
                     .removeFirst());
         }
         return merged;
+    }
+
+    private boolean waits(int partition, List<Deque<Seen>> logs) {
+        TopicSplits.Split split = splits.get(partition);
+        if (split == null) {
+            return false;
+        }
+        Seen next = logs.get(split.getParent()).peekFirst();
+        return (next != null && next.offset() < split.getOffset()) || waits(split.getParent(), logs);
     }
 
     private static List<Seen> rest(Consumer consumer) {
@@ -112,13 +125,13 @@ class TimeOrderTest {
         return times;
     }
 
-    /** Some partitions stay empty, timestamps repeat and go backwards, and some batches lose their records. */
+    /** Some partitions stay empty, timestamps repeat and go backwards, some batches lose their records, and the topic may grow. */
     private void writeRandomly(SplittableRandom random) {
         cluster.create(random.nextInt(1, 13));
-        long[] clocks = new long[cluster.partitions()];
+        long[] clocks = new long[cluster.partitions() + random.nextInt(6)];
         int disorder = random.nextBoolean() ? 0 : 30;
         for (int batches = random.nextInt(60); batches > 0; batches--) {
-            int partition = random.nextInt(clocks.length);
+            int partition = random.nextInt(cluster.partitions());
             boolean isLarge = random.nextInt(6) == 0;
             long[] times = new long[random.nextInt(1, isLarge ? 4 : 40)];
             for (int i = 0; i < times.length; i++) {
@@ -130,10 +143,15 @@ class TimeOrderTest {
                     random.nextInt(3) == 0 ? Compression.GZIP : Compression.NONE,
                     random.nextInt(isLarge ? 40_000 : 300),
                     times);
-            switch (random.nextInt(8)) {
+            switch (random.nextInt(5)) {
                 case 0 -> change(partition, log -> log.empty(log.batchCount() - 1));
                 case 1 -> cluster.lead(partition, random.nextInt(1, 3));
                 default -> {}
+            }
+            if (cluster.partitions() < clocks.length && random.nextInt(4) == 0) {
+                TopicSplits.Split split = cluster.state.split("t", partition);
+                splits.put(split.getPartition(), split);
+                clocks[split.getPartition()] = Math.max(0, clocks[partition] - disorder);
             }
         }
     }

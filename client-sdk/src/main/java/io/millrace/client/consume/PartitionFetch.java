@@ -479,15 +479,15 @@ final class PartitionFetch {
 
     /** Notes that another partition waits until this one has passed an offset. */
     void noteSplit(long offset) {
-        nextSplit = Math.min(nextSplit, offset);
+        nextSplit = Math.min(nextSplit, Math.min(offset, span().stop()));
     }
 
     void forgetSplit() {
         nextSplit = Long.MAX_VALUE;
     }
 
-    /** Returns the distance to the next split at which another partition begins. */
-    long offsetsToSplit() {
-        return nextSplit - position();
+    /** Returns the lowest position at which another partition begins. Only the polling thread changes it. */
+    long nextSplit() {
+        return nextSplit;
     }
 }

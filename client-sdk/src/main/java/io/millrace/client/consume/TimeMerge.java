@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * same sequence, even if timestamps go backwards.
  *
  * <p>Nothing is delivered while a partition has a next record whose timestamp is unknown. A partition that is at the end of
- * its log does not delay the others.
+ * its log does not delay the others. An added partition takes part from when its parent has passed their split.
  *
  * <p>Each partition has a {@link Lookahead} within its share of the prefetch limit. So the merge needs no room for a batch of
  * each partition, and any fetched chunk may be evicted for a partition that it waits for.
@@ -51,13 +51,11 @@ final class TimeMerge {
         prefetched.limitShares(Math.max(1, shareBytes / 4));
     }
 
-    /** Returns how many records the partition may add to a new lookahead now. It ends at a split, where a child joins the merge. */
+    /** Returns how many records the partition may add to a new lookahead now. */
     int demand(PartitionFetch partition) {
         return partition.lookahead() != null || partition.isHeld()
                 ? 0
-                : (int) Math.max(
-                        1,
-                        Math.min(partition.offsetsToSplit(), fillBytes(partition) / Lookahead.RECORD_OVERHEAD_BYTES));
+                : (int) Math.max(1, fillBytes(partition) / Lookahead.RECORD_OVERHEAD_BYTES);
     }
 
     /** Returns the limit of the records of a new lookahead, and also that of their overhead. */
@@ -126,7 +124,7 @@ final class TimeMerge {
     }
 
     /**
-     * Delivers records until the poll has enough, or the oldest lookahead has no more.
+     * Delivers records until the poll has enough, a parent has passed a split, or the oldest lookahead has no more.
      *
      * @return that lookahead, which the caller releases; null: the poll is complete
      */
@@ -135,8 +133,10 @@ final class TimeMerge {
         while (!queue.isEmpty() && delivered < maxRecords && deliveredBytes < mostBytes) {
             Lookahead first = queue.remove();
             Lookahead second = queue.peek();
+            long split = first.partition().nextSplit();
             try {
                 while (first.hasRecord()
+                        && first.first().offset() < split
                         && delivered < maxRecords
                         && deliveredBytes < mostBytes
                         && (second == null || first.compareTo(second) < 0)) {
@@ -153,6 +153,9 @@ final class TimeMerge {
             }
             if (!first.hasRecord()) {
                 return first;
+            }
+            if (first.first().offset() >= split) {
+                return null; // The next poll includes the partition's children.
             }
         }
         return null;
