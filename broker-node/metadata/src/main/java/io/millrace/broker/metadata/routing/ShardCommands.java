@@ -25,6 +25,7 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Producer;
 import io.millrace.replication.state.Retention;
 import io.millrace.replication.state.ShardCommand;
+import io.millrace.replication.state.Subscription;
 import io.millrace.replication.state.UnknownEntryException;
 import io.millrace.replication.state.command.CommandTypes;
 import io.millrace.replication.state.command.GroupCommands;
@@ -348,10 +349,10 @@ public final class ShardCommands {
             return FindGroupResponse.getDefaultInstance();
         }
         FindGroupResponse.Builder response = FindGroupResponse.newBuilder();
-        if (!request.getTopic().isEmpty()) {
-            home.groups().subscriptions(group.id()).stream()
-                    .filter(one -> one.topic().equals(request.getTopic()))
-                    .forEach(one -> response.setSubscription(GroupCommands.encode(one)));
+        Subscription subscription =
+                request.getTopic().isEmpty() ? null : home.groups().subscription(group.id(), request.getTopic());
+        if (subscription != null) {
+            response.setSubscription(GroupCommands.encode(subscription));
         }
         return response.setGroupId(IdBytes.of(group.id()))
                 .setHasMembers(hasClassicMembers(home, group)
