@@ -31,6 +31,7 @@ import io.millrace.broker.metadata.routing.SimulatedNetwork;
 import io.millrace.broker.metadata.routing.SimulatedReplica;
 import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.broker.metadata.topic.Topics;
+import io.millrace.broker.ops.TopicBytes;
 import io.millrace.broker.produce.Appends;
 import io.millrace.broker.produce.BatchLimits;
 import io.millrace.broker.produce.DiskSpace;
@@ -137,7 +138,8 @@ final class ModelBroker {
                 new FullDisks(node),
                 node,
                 time,
-                (LongConsumer) nanos -> {});
+                (LongConsumer) nanos -> {},
+                new TopicBytes());
 
         ShardCalls calls = new ShardCalls(commands, producerIds(), stalling(newThread()));
         transactions = new TransactionCoordinator(
