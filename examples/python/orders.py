@@ -8,7 +8,7 @@ import sys
 import threading
 import time
 import uuid
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Future
 
 import grpc
@@ -53,16 +53,16 @@ class Publisher:
         self.producer = str(uuid.uuid4())
         self.sequence = 0
 
-    def request(self, topic: str, records: list) -> produce_pb2.PublishRequest:
+    def request(self, topic: str, records: list[produce_pb2.PublishRecord]) -> produce_pb2.PublishRequest:
         self.sequence += 1
         return produce_pb2.PublishRequest(topic=topic, records=records, producer=self.producer, sequence=self.sequence)
 
-    def publish(self, topic: str, records: list) -> None:
+    def publish(self, topic: str, records: list[produce_pb2.PublishRecord]) -> None:
         for result in self.send(topic, records):
             if result.HasField("error"):
                 raise RuntimeError(result.error.message)
 
-    def send(self, topic: str, records: list) -> list:
+    def send(self, topic: str, records: list[produce_pb2.PublishRecord]) -> list[produce_pb2.PublishResult]:
         """Returns the result of each record, after retries for up to two minutes."""
         request = self.request(topic, records)
         deadline = time.monotonic() + 120  # An oversized request also fails with RESOURCE_EXHAUSTED.
@@ -116,14 +116,14 @@ class Producer:
                     stored.set_result(result.offset)
 
 
-def read_all(topic: str) -> Iterator:
+def read_all(topic: str) -> Iterator[fetch_pb2.SubscribedRecord]:
     """All records of a topic, up to its present end."""
     request = fetch_pb2.ReadRequest(base={"topic": topic}, to={"end": True})
     for message in reading.Read(request):
         yield from message.records
 
 
-def read(topic: str, group: str, handle: Callable[[list], bool]) -> None:
+def read(topic: str, group: str, handle: Callable[[Sequence[fetch_pb2.SubscribedRecord]], bool]) -> None:
     """Reads for a group, up to the present end or until `handle` returns False, and commits what was handled."""
     request = fetch_pb2.ReadRequest(base={"topic": topic, "group": group}, to={"end": True})
     stream = reading.Read(request)
@@ -153,7 +153,7 @@ def main() -> None:
 
     print(f"the topic has {sum(1 for _ in read_all('orders'))} records")
 
-    def bill(records: list) -> bool:
+    def bill(records: Sequence[fetch_pb2.SubscribedRecord]) -> bool:
         for record in records:
             print(f"billed {record.key.decode()}: {record.value.decode()}")
         return True
