@@ -117,6 +117,12 @@ class InterceptorTest {
         try (MillraceClient client = Millrace.connect(ClientConfig.of(broker.address()), metrics, broken);
                 Producer producer = client.newProducer();
                 Consumer consumer = client.newConsumer()) {
+            // A program that starts its reader or writer again uses the same names.
+            try (Producer earlierProducer = client.newProducer();
+                    Consumer earlierConsumer = client.newConsumer()) {
+                metrics.watch("writer", earlierProducer);
+                metrics.watch("reader", earlierConsumer);
+            }
             metrics.watch("writer", producer);
             metrics.watch("reader", consumer);
             Gauge buffered =

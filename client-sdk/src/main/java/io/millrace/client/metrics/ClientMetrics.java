@@ -3,6 +3,7 @@ package io.millrace.client.metrics;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
 import io.millrace.client.Consumer;
 import io.millrace.client.ConsumerRecord;
 import io.millrace.client.Interceptor;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * <p>{@code millrace.client.sent} and {@code millrace.client.handled} are timers with the tags {@code topic} and
  * {@code outcome} ({@code ok}, or the error's code or class). {@code millrace.client.in.flight}, {@code .parked} and
  * {@code .lag} are gauges with the tag {@code subscription}. {@code millrace.client.poll} times polls by {@code outcome}, and
- * {@code millrace.client.polled} counts their records by {@code topic}.
+ * {@code millrace.client.polled} counts their records by {@code topic}. A {@code watch} replaces an earlier one with the same name.
  */
 public final class ClientMetrics implements Interceptor {
     private static final String OK = "ok";
@@ -40,27 +41,20 @@ public final class ClientMetrics implements Interceptor {
 
     /** Publishes the gauges of a subscription under the given name, until the subscription is garbage collected. */
     public void watch(String name, Subscription subscription) {
-        gauge(
-                "millrace.client.in.flight",
-                name,
-                subscription,
-                "Records read but not yet processed",
-                Subscription::inFlight);
+        Tags tags = Tags.of("subscription", name);
+        gauge("millrace.client.in.flight", tags, subscription, "Records read but not yet processed", Subscription::inFlight);
         gauge(
                 "millrace.client.parked",
-                name,
+                tags,
                 subscription,
                 "Keys parked because a record failed permanently",
                 each -> each.parked().size());
-        gauge("millrace.client.lag", name, subscription, "Consumer lag, in offsets", Subscription::lag);
+        gauge("millrace.client.lag", tags, subscription, "Consumer lag, in offsets", Subscription::lag);
     }
 
     /** Publishes the gauge {@code millrace.client.consumer.lag} under the given name, until the consumer is garbage collected. */
     public void watch(String name, Consumer consumer) {
-        Gauge.builder("millrace.client.consumer.lag", consumer, Consumer::knownLag)
-                .tag("consumer", name)
-                .description("Consumer lag, in offsets")
-                .register(registry);
+        gauge("millrace.client.consumer.lag", Tags.of("consumer", name), consumer, "Consumer lag, in offsets", Consumer::knownLag);
     }
 
     /**
@@ -68,26 +62,29 @@ public final class ClientMetrics implements Interceptor {
      * under the given name, until the producer is garbage collected.
      */
     public void watch(String name, Producer producer) {
-        Gauge.builder("millrace.client.producer.buffered.bytes", producer, Producer::bufferedBytes)
-                .tag("producer", name)
-                .description("Buffer memory of records that are not acknowledged yet")
-                .register(registry);
-        FunctionCounter.builder("millrace.client.producer.retries", producer, Producer::retries)
-                .tag("producer", name)
+        Tags tags = Tags.of("producer", name);
+        gauge(
+                "millrace.client.producer.buffered.bytes",
+                tags,
+                producer,
+                "Buffer memory of records that are not acknowledged yet",
+                Producer::bufferedBytes);
+        String retries = "millrace.client.producer.retries";
+        remove(retries, tags);
+        FunctionCounter.builder(retries, producer, Producer::retries)
+                .tags(tags)
                 .description("Batches that were sent again")
                 .register(registry);
     }
 
-    private void gauge(
-            String meter,
-            String name,
-            Subscription subscription,
-            String meaning,
-            ToDoubleFunction<Subscription> value) {
-        Gauge.builder(meter, subscription, value)
-                .tag("subscription", name)
-                .description(meaning)
-                .register(registry);
+    private <T> void gauge(String meter, Tags tags, T watched, String meaning, ToDoubleFunction<T> value) {
+        remove(meter, tags);
+        Gauge.builder(meter, watched, value).tags(tags).description(meaning).register(registry);
+    }
+
+    /** Micrometer ignores a second meter with the same name and tags, and would go on reading the earlier object. */
+    private void remove(String meter, Tags tags) {
+        registry.find(meter).tags(tags).meters().forEach(registry::remove);
     }
 
     @Override
