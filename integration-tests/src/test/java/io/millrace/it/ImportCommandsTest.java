@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -69,6 +70,48 @@ final class ImportCommandsTest {
                         .lines())
                 .hasSize(3)
                 .hasSameElementsAs(export.replaceAll(position, "").lines().toList());
+    }
+
+    @Test
+    void aCopyWarnsIfItKeepsAKeyWhereTheTopicDoesNotPlaceIt() {
+        String keys = IntStream.range(0, 20).mapToObj(n -> "{\"k\":" + n + "}\n").collect(Collectors.joining());
+        for (String placement : List.of("ranges", "modulo")) {
+            String source = "TOPIC-" + placement;
+            run(0, "topic create " + source + " --partitions 3 --placement " + placement);
+            run(0, "topic create " + source + "-wide --partitions 6 --placement " + placement);
+            run(0, "produce " + source + " --key /k", keys);
+            String export = run(0, "consume " + source + " --format json").out();
+
+            assertThat(run(0, "produce " + source + " --keep-partitions --check", export).err())
+                    .doesNotContain("warning");
+            assertThat(run(0, "produce " + source + "-wide --keep-partitions", export).err())
+                    .containsOnlyOnce("places this key in another partition");
+        }
+    }
+
+    @Test
+    void theSummaryDoesNotCountARepeatedMessageIdAsStored() {
+        run(0, "topic create TOPIC --partitions 1 --config message.id.window.millis=3600000");
+        String produce = "produce TOPIC --header millrace-message-id=7";
+        assertThat(run(0, produce, "1\n").err()).startsWith("1 record stored").doesNotContain("message ID");
+
+        assertThat(run(0, produce, "2\n").err())
+                .startsWith("0 records stored")
+                .contains("1 with a message ID that was stored already");
+    }
+
+    @Test
+    void anImportDoesNotSkipRecordsThatWereTrimmedSinceItStopped() throws IOException {
+        run(0, "topic create TOPIC --partitions 1");
+        Files.writeString(file, "1\noops\n");
+        run(5, "produce TOPIC FILE");
+        run(0, "topic trim TOPIC --partitions 0 --before offset:1 --yes");
+        Files.writeString(file, "1\n2\n");
+
+        assertThat(run(5, "produce TOPIC FILE").err()).contains("were deleted since", "--restart");
+        run(0, "produce TOPIC FILE --restart");
+
+        assertThat(run(0, "consume TOPIC").lines()).containsExactly("1", "2");
     }
 
     @Test

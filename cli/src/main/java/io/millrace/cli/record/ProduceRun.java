@@ -71,6 +71,7 @@ final class ProduceRun {
     private final Progress progress;
 
     private final AtomicLong acknowledged = new AtomicLong();
+    private final AtomicLong duplicates = new AtomicLong();
     private final AtomicLong notStored = new AtomicLong();
     private final AtomicLong uncertain = new AtomicLong();
     private final AtomicReference<@Nullable Failure> firstFailure = new AtomicReference<>();
@@ -84,6 +85,7 @@ final class ProduceRun {
     private long headers;
     private long bad;
     private boolean hasOtherText;
+    private boolean hasMisplacedKey;
     private boolean isEndOfInput;
     private @Nullable String stopReason;
     private byte @Nullable [] messageId;
@@ -289,19 +291,38 @@ final class ProduceRun {
         }
         if (problem != null) {
             badLine(line, problem);
-        } else if (destination == null) {
+            return false;
+        }
+        warnOfMisplacedKey(record, line);
+        if (destination == null) {
             valid++;
         } else {
             store(record, line, destination.sink(), destination.stored());
         }
-        return problem == null;
+        return true;
+    }
+
+    /** Warns once if an export puts a key where the topic does not. That is right if the topic's writers place keys themselves. */
+    private void warnOfMisplacedKey(ProducerRecord record, Line line) {
+        if (!hasMisplacedKey && line.source() != RecordParser.NO_SOURCE && rules.misplacesKey(record)) {
+            hasMisplacedKey = true;
+            progress.clear();
+            terminal.err()
+                    .println("millrace: warning: " + line.place() + ": the topic places this key in another partition than "
+                            + record.partition() + ". A key with records in two partitions has no order, and its tombstone"
+                            + " deletes it in only one. To let the keys choose the partitions, omit --keep-partitions and --partition.");
+        }
     }
 
     private void store(ProducerRecord record, Line line, Sink sink, ImportProgress stored) {
+        boolean hasMessageId = messageId != null;
         SendCallback callback = (metadata, error) -> {
             stored.completed(metadata, error);
             if (error == null) {
                 acknowledged.incrementAndGet();
+                if (hasMessageId && metadata != null && metadata.duplicate()) {
+                    duplicates.incrementAndGet();
+                }
             } else if (failed(line, error)) {
                 // Records that are stored after a missing one would leave it out of order when the import continues.
                 sink.abort();
@@ -452,13 +473,16 @@ final class ProduceRun {
 
     private String summary(String topic, Duration took) {
         StringBuilder text = new StringBuilder();
-        text.append(Figures.count(acknowledged.get(), "record"))
+        text.append(Figures.count(acknowledged.get() - duplicates.get(), "record"))
                 .append(" stored in ")
                 .append(topic);
         text.append(" (").append(Figures.bytes(sentBytes)).append(") in ").append(Figures.duration(took));
         text.append(", ").append(Figures.rate(acknowledged.get(), took));
         if (storedEarlier > 0) {
             text.append("; ").append(Figures.count(storedEarlier)).append(" skipped as stored by an earlier run");
+        }
+        if (duplicates.get() > 0) {
+            text.append("; ").append(Figures.count(duplicates.get())).append(" with a message ID that was stored already");
         }
         if (uncertain.get() > 0) {
             text.append("; ").append(Figures.count(uncertain.get())).append(" may have been stored");

@@ -2,10 +2,12 @@ package io.millrace.cli.record;
 
 import io.millrace.cli.output.Figures;
 import io.millrace.client.Header;
+import io.millrace.client.PartitionDescription;
 import io.millrace.client.Placement;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.TopicDescription;
 import io.millrace.record.BatchHeader;
+import io.millrace.record.KeyHash;
 import io.millrace.record.RecordHeader;
 import io.millrace.record.ReservedHeaders;
 import java.util.List;
@@ -16,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param maxBytes of a batch before compression
  */
-record TopicRules(int maxBytes, int partitions, boolean needsPartition, boolean deduplicates) {
+record TopicRules(int maxBytes, List<PartitionDescription> partitions, Placement placement, boolean deduplicates) {
     /** The largest batch of any topic. */
     static final int MAX_BATCH_BYTES = 64 << 20;
 
@@ -25,8 +27,8 @@ record TopicRules(int maxBytes, int partitions, boolean needsPartition, boolean 
         String limit = topic.effectiveConfig().get("max.batch.bytes");
         return new TopicRules(
                 (limit == null || isCompressed) ? MAX_BATCH_BYTES : Integer.parseInt(limit),
-                topic.partitions().size(),
-                topic.placement() == Placement.CLIENT,
+                topic.partitions(),
+                topic.placement(),
                 !"0".equals(topic.effectiveConfig().get("message.id.window.millis")));
     }
 
@@ -51,14 +53,29 @@ record TopicRules(int maxBytes, int partitions, boolean needsPartition, boolean 
     @Nullable
     String problem(ProducerRecord record) {
         Integer partition = record.partition();
-        if (partition == null && needsPartition) {
+        if (partition == null && placement == Placement.CLIENT) {
             return "the topic's placement is client, so use --partition or --keep-partitions";
         }
-        if (partition != null && partition >= partitions) {
-            return "the topic has no partition " + partition + "; its partitions are 0 to " + (partitions - 1);
+        if (partition != null && partition >= partitions.size()) {
+            return "the topic has no partition " + partition + "; its partitions are 0 to " + (partitions.size() - 1);
         }
         String problem = ReservedHeaders.problem(headers(record), deduplicates);
         return problem == null ? null : "the header " + problem;
+    }
+
+    /** Returns whether the record names another partition than the one to which producers write its key. */
+    boolean misplacesKey(ProducerRecord record) {
+        Integer partition = record.partition();
+        byte[] key = record.key();
+        if (partition == null || key == null || partition >= partitions.size() || placement == Placement.CLIENT) {
+            return false;
+        }
+        int hash = KeyHash.murmur2(key);
+        if (placement == Placement.MODULO) {
+            return KeyHash.modulo(hash, partitions.size()) != partition;
+        }
+        int coordinate = KeyHash.coordinate(hash);
+        return coordinate < partitions.get(partition).keyLow() || coordinate >= partitions.get(partition).keyHigh();
     }
 
     static List<RecordHeader> headers(ProducerRecord record) {

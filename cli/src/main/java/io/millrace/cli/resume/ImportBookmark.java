@@ -77,6 +77,11 @@ public final class ImportBookmark implements Closeable {
         }
     }
 
+    /** Returns whether the command finds this bookmark by itself, so that its user may not know of it. */
+    boolean isImplicit() {
+        return lock != null;
+    }
+
     Checkpoint none() {
         return new Checkpoint(topicId, Map.of(), Map.of());
     }
@@ -119,7 +124,7 @@ public final class ImportBookmark implements Closeable {
 
     /** Records that nothing is left to continue. */
     void finish(Checkpoint last) throws IOException {
-        if (path != null && lock != null) {
+        if (path != null && isImplicit()) {
             Files.deleteIfExists(path);
         } else {
             write(last);

@@ -1,5 +1,7 @@
 package io.millrace.cli.resume;
 
+import io.millrace.cli.command.CliException;
+import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.output.Figures;
 import io.millrace.cli.resume.Checkpoint.Prefix;
 import io.millrace.client.MillraceException;
@@ -51,6 +53,13 @@ public final class ImportProgress {
 
     public ImportProgress(ImportBookmark bookmark, Target target, Start start) throws IOException {
         Checkpoint saved = start == Start.RESTART ? bookmark.none() : bookmark.read();
+        if (start == Start.CONTINUE && bookmark.isImplicit() && !saved.stored().isEmpty() && target.isEmpty()) {
+            // The user may have trimmed the topic to begin again, or its readers may have processed the records.
+            throw new CliException(
+                    ExitCode.REFUSED,
+                    "an earlier import of this input has stopped, and the records that it has stored were deleted since.\n"
+                            + "  Use --restart to import all records, or --resend to import only the rest.");
+        }
         boolean reads = start == Start.CONTINUE && !saved.unconfirmedFrom().isEmpty();
         this.bookmark = bookmark;
         this.earlier = saved.stored();

@@ -7,6 +7,9 @@ public interface Target {
     /** Returns the log end of each partition. */
     Map<Integer, Long> ends();
 
+    /** Returns whether the topic has no records. */
+    boolean isEmpty();
+
     /**
      * Reads the records from these offsets on. Other partitions are read from their start.
      *

@@ -35,6 +35,11 @@ public record TopicTarget(MillraceClient client, TopicDescription topic, Termina
         return ends;
     }
 
+    @Override
+    public boolean isEmpty() {
+        return bounds().values().stream().allMatch(found -> found.logStart() == found.logEnd());
+    }
+
     private Map<TopicPartition, FoundOffset> bounds() {
         List<TopicPartition> all = topic.partitions().stream()
                 .map(each -> new TopicPartition(topic.name(), each.partition()))

@@ -20,6 +20,7 @@ import io.millrace.cli.resume.ImportProgress.Start;
 import io.millrace.cli.resume.Target;
 import io.millrace.cli.resume.Unconfirmed;
 import io.millrace.client.Header;
+import io.millrace.client.Placement;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.RecordMetadata;
 import io.millrace.client.SendCallback;
@@ -73,6 +74,11 @@ class ProduceRunTest {
         }
 
         @Override
+        public boolean isEmpty() {
+            return stored.isEmpty();
+        }
+
+        @Override
         public Unconfirmed readFrom(Map<Integer, Long> offsets) {
             throw new AssertionError("all records were acknowledged");
         }
@@ -103,7 +109,7 @@ class ProduceRunTest {
         return new ProduceRun(
                 terminal,
                 isCheck ? null : new ProduceRun.Destination(sink, stored),
-                new TopicRules(120, 1, false, true),
+                new TopicRules(120, List.of(), Placement.MODULO, true),
                 inputs,
                 null,
                 onError,

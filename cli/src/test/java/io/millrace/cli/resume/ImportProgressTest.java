@@ -69,6 +69,11 @@ class ImportProgressTest {
         }
 
         @Override
+        public boolean isEmpty() {
+            return logs.stream().allMatch(List::isEmpty);
+        }
+
+        @Override
         public Unconfirmed readFrom(Map<Integer, Long> offsets) {
             Unconfirmed.Builder found = new Unconfirmed.Builder(true);
             offsets.forEach((partition, offset) ->
