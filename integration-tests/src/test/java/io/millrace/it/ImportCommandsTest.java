@@ -74,7 +74,8 @@ final class ImportCommandsTest {
 
     @Test
     void aCopyWarnsIfItKeepsAKeyWhereTheTopicDoesNotPlaceIt() {
-        String keys = IntStream.range(0, 20).mapToObj(n -> "{\"k\":" + n + "}\n").collect(Collectors.joining());
+        String keys =
+                IntStream.range(0, 20).mapToObj(n -> "{\"k\":" + n + "}\n").collect(Collectors.joining());
         for (String placement : List.of("ranges", "modulo")) {
             String source = "TOPIC-" + placement;
             run(0, "topic create " + source + " --partitions 3 --placement " + placement);
@@ -82,9 +83,11 @@ final class ImportCommandsTest {
             run(0, "produce " + source + " --key /k", keys);
             String export = run(0, "consume " + source + " --format json").out();
 
-            assertThat(run(0, "produce " + source + " --keep-partitions --check", export).err())
+            assertThat(run(0, "produce " + source + " --keep-partitions --check", export)
+                            .err())
                     .doesNotContain("warning");
-            assertThat(run(0, "produce " + source + "-wide --keep-partitions", export).err())
+            assertThat(run(0, "produce " + source + "-wide --keep-partitions", export)
+                            .err())
                     .containsOnlyOnce("places this key in another partition");
         }
     }

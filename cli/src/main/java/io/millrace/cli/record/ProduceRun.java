@@ -308,9 +308,12 @@ final class ProduceRun {
             hasMisplacedKey = true;
             progress.clear();
             terminal.err()
-                    .println("millrace: warning: " + line.place() + ": the topic places this key in another partition than "
-                            + record.partition() + ". A key with records in two partitions has no order, and its tombstone"
-                            + " deletes it in only one. To let the keys choose the partitions, omit --keep-partitions and --partition.");
+                    .println(
+                            "millrace: warning: " + line.place()
+                                    + ": the topic places this key in another partition than "
+                                    + record.partition()
+                                    + ". A key with records in two partitions has no order, and its tombstone"
+                                    + " deletes it in only one. To let the keys choose the partitions, omit --keep-partitions and --partition.");
         }
     }
 
@@ -482,7 +485,9 @@ final class ProduceRun {
             text.append("; ").append(Figures.count(storedEarlier)).append(" skipped as stored by an earlier run");
         }
         if (duplicates.get() > 0) {
-            text.append("; ").append(Figures.count(duplicates.get())).append(" with a message ID that was stored already");
+            text.append("; ")
+                    .append(Figures.count(duplicates.get()))
+                    .append(" with a message ID that was stored already");
         }
         if (uncertain.get() > 0) {
             text.append("; ").append(Figures.count(uncertain.get())).append(" may have been stored");

@@ -75,7 +75,8 @@ record TopicRules(int maxBytes, List<PartitionDescription> partitions, Placement
             return KeyHash.modulo(hash, partitions.size()) != partition;
         }
         int coordinate = KeyHash.coordinate(hash);
-        return coordinate < partitions.get(partition).keyLow() || coordinate >= partitions.get(partition).keyHigh();
+        return coordinate < partitions.get(partition).keyLow()
+                || coordinate >= partitions.get(partition).keyHigh();
     }
 
     static List<RecordHeader> headers(ProducerRecord record) {

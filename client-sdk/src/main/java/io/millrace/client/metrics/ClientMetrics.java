@@ -42,7 +42,12 @@ public final class ClientMetrics implements Interceptor {
     /** Publishes the gauges of a subscription under the given name, until the subscription is garbage collected. */
     public void watch(String name, Subscription subscription) {
         Tags tags = Tags.of("subscription", name);
-        gauge("millrace.client.in.flight", tags, subscription, "Records read but not yet processed", Subscription::inFlight);
+        gauge(
+                "millrace.client.in.flight",
+                tags,
+                subscription,
+                "Records read but not yet processed",
+                Subscription::inFlight);
         gauge(
                 "millrace.client.parked",
                 tags,
@@ -54,7 +59,12 @@ public final class ClientMetrics implements Interceptor {
 
     /** Publishes the gauge {@code millrace.client.consumer.lag} under the given name, until the consumer is garbage collected. */
     public void watch(String name, Consumer consumer) {
-        gauge("millrace.client.consumer.lag", Tags.of("consumer", name), consumer, "Consumer lag, in offsets", Consumer::knownLag);
+        gauge(
+                "millrace.client.consumer.lag",
+                Tags.of("consumer", name),
+                consumer,
+                "Consumer lag, in offsets",
+                Consumer::knownLag);
     }
 
     /**
