@@ -3,6 +3,7 @@ package io.millrace.replication.ratis.recovery;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.replication.ratis.recovery.RaftLogFile.Damage;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -66,6 +67,18 @@ class RaftLogFileTest {
         Arrays.fill(bytes, start, (start / SECTOR + 1) * SECTOR, (byte) 0);
 
         assertThat(parse(bytes).damage()).isEqualTo(Damage.DAMAGED);
+    }
+
+    @Test
+    void zerosInARecordDoNotMakeDamageLookLikeATornFlush() {
+        byte[] zeros = new byte[4 * SECTOR];
+        LogEntryProto damaged = SegmentBytes.proposal(1, 0, zeros, true);
+        byte[] bytes = SegmentBytes.file(List.of(damaged, SegmentBytes.proposal(1, 1, zeros, true)));
+
+        bytes[SECTOR / 4] ^= 1;
+
+        assertThat(parse(bytes).damage()).isEqualTo(Damage.DAMAGED);
+        assertThat(EntryEnvelope.of(damaged).inlinePayload(damaged)).isEqualTo(ByteBuffer.wrap(zeros));
     }
 
     @Test
