@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.millrace.replication.EntrySequence;
 import io.millrace.replication.payload.ShardPayloads;
 import io.millrace.replication.ratis.recovery.DirectoryForce;
+import io.millrace.replication.ratis.recovery.SegmentBytes;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.nio.ByteBuffer;
@@ -15,6 +16,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.statemachine.StateMachine;
 import org.junit.jupiter.api.BeforeEach;
@@ -63,6 +65,18 @@ class ShardDataApiTest {
                                 .as("%s", method)
                                 .extracting(Method::getDeclaringClass)
                                 .isEqualTo(ShardDataApi.class));
+    }
+
+    @Test
+    void aRequestCountsInlinePayloadsWithTheirEscapes() {
+        byte[] escaped = new byte[1_000];
+        Arrays.fill(escaped, (byte) 0x08);
+        AppendEntriesRequestProto.Builder request = AppendEntriesRequestProto.newBuilder();
+        for (int index = 0; index < 10; index++) {
+            request.addEntries(SegmentBytes.proposal(1, index, escaped, true));
+        }
+
+        assertThat(data.withPayloads(request.build(), 4_000).getEntriesCount()).isEqualTo(2);
     }
 
     @Test
