@@ -43,6 +43,7 @@ class LauncherTest {
             case "$*" in
                 *-XshowSettings:system*) echo "    Effective CPU Count: ${CPUS:-2}" >&2 ;;
                 *-Xshare:dump*) exec dump "$@" ;;
+                *-Xshare:on*) [ -z "${REJECTS_ARCHIVE:-}" ] ;;
                 *) printf '%s\\n' "$@" ;;
             esac
             """);
@@ -412,6 +413,14 @@ class LauncherTest {
             launch(Map.of(), "prepare");
 
             assertThat(launch(Map.of(), "prepare")).isEmpty();
+        }
+
+        @Test
+        void isCreatedAgainForAnotherJavaWithOlderFiles() throws Exception {
+            launch(Map.of(), "prepare");
+
+            assertThat(launch(Map.of("REJECTS_ARCHIVE", "1"), "prepare"))
+                    .containsExactly("millrace: creating the startup cache");
         }
 
         @ParameterizedTest
