@@ -215,7 +215,7 @@ public record GroupInspector(
             Topic topic = partitions.image().topic(id.topic());
             return topic == null
                     ? null
-                    : ParentPositions.awaited(topic, id.number(), standings.getOrDefault(id.topic(), Map.of()), true);
+                    : ParentPositions.awaited(topic, id.number(), standings.getOrDefault(id.topic(), Map.of()));
         });
     }
 

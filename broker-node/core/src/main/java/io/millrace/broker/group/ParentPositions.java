@@ -17,20 +17,21 @@ record ParentPositions(GroupPositions everywhere) {
      * Returns the split for which a partition waits; null: none. Pure.
      *
      * @param standings of the group, by partition number
-     * @param isEndKnown whether a parent without unread records is complete. Only markers, aborted records or a gap
-     *     are then left before the split
      */
-    static Splits.@Nullable Split awaited(
-            Topic topic, int partition, Map<Integer, PositionStanding> standings, boolean isEndKnown) {
+    static Splits.@Nullable Split awaited(Topic topic, int partition, Map<Integer, PositionStanding> standings) {
         return topic.splits().awaited(partition, split -> {
             PositionStanding parent = standings.get(split.parent());
-            return parent != null
-                    && parent.fault() == null
-                    && (Math.max(parent.position(), parent.logStart()) >= split.offset()
-                            || (isEndKnown
-                                    && !topic.mode().isMirrored()
-                                    && parent.lag().records() == 0));
+            return parent != null && parent.fault() == null && hasPassed(parent, split.offset());
         });
+    }
+
+    /**
+     * Without lag, only markers, aborted records or a gap are left before the split. That does not hold in a mirror or a
+     * former leader whose log ends before it.
+     */
+    private static boolean hasPassed(PositionStanding parent, long offset) {
+        return Math.max(parent.position(), parent.logStart()) >= offset
+                || (parent.lag().records() == 0 && parent.logEnd() >= offset);
     }
 
     static String describe(Splits.Split split) {
@@ -48,19 +49,10 @@ record ParentPositions(GroupPositions everywhere) {
         if (parents.isEmpty()) {
             return Map.of();
         }
-        Map<Integer, PositionStanding> standings = read(group, topic, parents, false, deadlineNanos);
-        Map<Integer, Splits.Split> waiting = waiting(topic, numbers, standings, false);
-        // A former leader may lack records before the split, so only a confirmed one can say that none is unread.
-        return waiting.size() == waiting(topic, numbers, standings, true).size()
-                ? waiting
-                : waiting(topic, numbers, read(group, topic, parents, true, deadlineNanos), true);
-    }
-
-    private static Map<Integer, Splits.Split> waiting(
-            Topic topic, List<Integer> numbers, Map<Integer, PositionStanding> standings, boolean isEndKnown) {
+        Map<Integer, PositionStanding> standings = read(group, topic, parents, deadlineNanos);
         Map<Integer, Splits.Split> waiting = new HashMap<>();
         for (int number : numbers) {
-            Splits.Split split = awaited(topic, number, standings, isEndKnown);
+            Splits.Split split = awaited(topic, number, standings);
             if (split != null) {
                 waiting.put(number, split);
             }
@@ -69,14 +61,14 @@ record ParentPositions(GroupPositions everywhere) {
     }
 
     private Map<Integer, PositionStanding> read(
-            UUID group, Topic topic, List<Integer> parents, boolean isConfirmed, long deadlineNanos) {
+            UUID group, Topic topic, List<Integer> parents, long deadlineNanos) {
         return everywhere
                 .read(
                         group,
                         image -> parents.stream()
                                 .map(parent -> Partitions.shardOf(Partitions.asOf(image, topic), parent))
                                 .collect(Collectors.toSet()),
-                        isConfirmed,
+                        /* isConfirmed= */ false,
                         deadlineNanos)
                 .stream()
                 .filter(one -> one.partition().topic().equals(topic.id()))
