@@ -63,7 +63,8 @@ public record ReplayPlan(ByteString topicId, List<Span> spans, List<String> warn
                         "The replay of topic " + topic
                                 + " is caught up without the partitions that were split from partition "
                                 + awaited.parent()
-                                + ". That cannot be read up to the split yet, because of an open transaction or a mirror's lag.");
+                                + ", because an open transaction or a mirror's lag hides its last records before the split."
+ + " Continue from the bookmark later.");
             }
             if (splits.isUnordered(span.partition(), span.from().getNext())) {
                 more.add(Splits.unorderedWarning(topic));

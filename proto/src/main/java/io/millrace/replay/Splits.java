@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntToLongFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -91,14 +92,24 @@ public final class Splits {
         return all;
     }
 
+    /** Returns whether a partition is another one, or has taken its keys from there in any number of splits. */
+    public boolean continues(int partition, int ancestor) {
+        Split split = of(partition);
+        return partition == ancestor || (split != null && continues(split.parent(), ancestor));
+    }
+
+    /** Returns the splits of a topic whose partitions have lost the records from these log ends on. */
+    public Splits endingAt(IntToLongFunction ends) {
+        TopicSplits.Builder next = message.toBuilder();
+        next.getSplitsBuilderList()
+                .forEach(split -> split.setOffset(Math.min(split.getOffset(), ends.applyAsLong(split.getParent()))));
+        return of(next.build());
+    }
+
     /** Returns the partition that had the keys of this one before all splits. */
     public int root(int partition) {
         Split split = of(partition);
-        int root = partition;
-        for (; split != null; split = of(root)) {
-            root = split.parent();
-        }
-        return root;
+        return split == null ? partition : root(split.parent());
     }
 
     /** Returns how many partitions the topic had before its first split. */

@@ -24,6 +24,7 @@ import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.name.Namespace;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.TopicDescription;
 import io.millrace.client.admin.Restore;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.BatchHeader;
@@ -82,7 +83,7 @@ class RestoreMirrorTest {
 
     @Test
     void aMirrorSurvivesAMoveARestartAndARestore() throws IOException {
-        createMirror();
+        createMirror(1, Splits.NONE);
         copy(500, 3, "a");
         copy(501, 4, "b");
         new Reassigner(broker).move(TOPIC, 0);
@@ -118,7 +119,18 @@ class RestoreMirrorTest {
                         new EpochStart(advertisedEpoch(), 512));
     }
 
-    private void createMirror() {
+    @Test
+    void aCopyOfAMirrorDoesNotWaitForRecordsThatItLacks() {
+        createMirror(2, Splits.NONE.after(List.of(900L), List.of(0), false));
+        copy(500, 3, "a");
+        client.admin().backups().create();
+
+        restore(client.admin().backups(), Restore.topic(TOPIC, "alone"));
+        assertThat(client.admin().describeTopic("alone").splits())
+                .containsExactly(new TopicDescription.Split(1, 0, 501));
+    }
+
+    private void createMirror(int partitions, Splits splits) {
         LinkEntry link = new LinkEntry("old", "absent", "kafka", Namespace.DEFAULT, List.of("*"), List.of(), "", false);
         core.metadata().changeMirrors(MirrorCommands.putLink(link, null));
         core.metadata()
@@ -127,7 +139,7 @@ class RestoreMirrorTest {
                         link.name(),
                         new Mirror.Origin(link.sourceClusterId(), null, TOPIC),
                         Placement.MODULO,
-                        new MirrorChanges.Shape(KeyRange.divide(1), Map.of(), 1_000_000, Splits.NONE)));
+                        new MirrorChanges.Shape(KeyRange.divide(partitions), Map.of(), 1_000_000, splits)));
         awaitMode(TOPIC, WriteMode.MIRROR);
     }
 

@@ -80,7 +80,7 @@ record FeedStatus(
         if (!feed.isLoaded()) {
             return QueueReason.BEGINNING;
         }
-        if (feed.parents().isOn() && (backlog.size() > 0 || hasUnread())) {
+        if (feed.parents().isOn() && !feed.parents().isDormant() && (backlog.size() > 0 || hasUnread())) {
             return QueueReason.PARENT_UNFINISHED;
         }
         if (feed.state() == FeedState.LEASE_LIMIT) {

@@ -82,7 +82,8 @@ public final class ParentProgressCalls implements ParentProgress {
                 .setFinishedBelow(Math.max(first[0], place.status().logStart()));
         RecordRouter keys = new RecordRouter(place.topic());
         reads.parked(place.id(), queue).forEach((hash, parked) -> {
-            if (keys.partitionOfKey(parked.key().toByteArray()) == request.getChild()) {
+            // A key that has moved on can still have messages in the child.
+            if (place.topic().splits().continues(keys.partitionOfKey(parked.key().toByteArray()), request.getChild())) {
                 response.addParked(hash);
             }
         });

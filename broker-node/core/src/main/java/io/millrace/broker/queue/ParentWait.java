@@ -29,6 +29,7 @@ final class ParentWait {
     /** The index of the split that is awaited. */
     private int next;
 
+    private boolean isAsking;
     private boolean isKeyParked;
     /** Counts the beginnings, so that an answer from before a rewind is ignored. */
     private int round;
@@ -47,9 +48,12 @@ final class ParentWait {
         close();
         next = 0;
         isKeyParked = false;
-        if (isOn()) {
-            ask();
-        }
+        isAsking = false;
+    }
+
+    /** Returns whether the wait has begun, but the parent has not been asked yet. */
+    boolean isDormant() {
+        return isOn() && !isAsking;
     }
 
     void parked(Set<Long> keys) {
@@ -60,7 +64,9 @@ final class ParentWait {
         return next < splits.size();
     }
 
-    private void ask() {
+    /** Asks the parent until the wait ends. */
+    void ask() {
+        isAsking = true;
         int asked = round;
         Splits.Split split = splits.get(next);
         thread.whenComplete(source.read(split.parent()), (progress, failure) -> {

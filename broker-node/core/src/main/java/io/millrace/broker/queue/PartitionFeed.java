@@ -1,5 +1,6 @@
 package io.millrace.broker.queue;
 
+import io.millrace.replication.PartitionStatus;
 import com.google.common.primitives.Ints;
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.Tenure;
@@ -296,6 +297,10 @@ public final class PartitionFeed {
             limiting.noteCredit();
             return;
         }
+        // A rewind does not reach an empty partition, so the parent's progress counts only once there are records.
+        if (parents.isDormant() && hasHadRecords()) {
+            parents.ask();
+        }
         shardTime.heard(shardMicros());
         expiries.readOn();
         takeLater();
@@ -311,6 +316,11 @@ public final class PartitionFeed {
         readOn(now);
         ahead.charge();
         wakeUp(now);
+    }
+
+    private boolean hasHadRecords() {
+        PartitionStatus status = place.shard().partition(place.id());
+        return status != null && status.logEnd() > 0;
     }
 
     /** Begins the reads that are needed. Unread rows go first, since later records wait for them. */

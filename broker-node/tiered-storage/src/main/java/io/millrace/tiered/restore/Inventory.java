@@ -8,6 +8,7 @@ import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
 import io.millrace.objects.format.Manifest;
 import io.millrace.protocol.Faults;
+import io.millrace.replay.Splits;
 import io.millrace.replication.state.Retention;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.tiered.admin.BackupMessages;
@@ -51,6 +52,9 @@ final class Inventory {
     private long damagedRanges;
 
     private static final class Totals {
+        /** By partition; only of a topic with splits. */
+        private final Map<Integer, Long> logEnds = new HashMap<>();
+
         private int partitions;
         private long records;
         private long bytes;
@@ -109,6 +113,9 @@ final class Inventory {
         Totals sums = totals(section.topic());
         if (entry.hasPartition()) {
             sums.partitions++;
+            if (!section.topic().splits().isEmpty()) {
+                sums.logEnds.put(entry.getPartition().getNumber(), entry.getPartition().getLogEnd());
+            }
             sums.laterBytes = -1;
             sums.leaderEpoch = Math.max(sums.leaderEpoch, entry.getPartition().getLeaderEpoch());
         } else if (entry.hasPosition()) {
@@ -200,6 +207,11 @@ final class Inventory {
                 .mapToInt(Topic.Link::epochBase)
                 .reduce(stored, Math::max);
         return (int) Math.max(stored + 1L, Math.min(MAX_EPOCH_BASE, highest + EPOCH_GAP));
+    }
+
+    /** Returns the splits that the stored partitions have reached. Those of a mirror can be ahead of its records. */
+    Splits reachedSplits(Topic topic) {
+        return topic.splits().endingAt(number -> totals(topic).logEnds.getOrDefault(number, 0L));
     }
 
     /** Returns the groups to restore. With a single topic, these are the groups that have read it. */

@@ -82,7 +82,7 @@ final class RestoreRun {
         }
         boolean skipsOffsets = mapping.keepsNames() && runningImage().has(Formats.Capability.OFFSET_GAPS);
         entries.addTopics(mapping.topics().stream()
-                .map(topic -> mapping.restored(topic, inventory.epochBase(topic)))
+                .map(this::restored)
                 .map(topic -> topic.withMode(topic.mode().needingGap(skipsOffsets)))
                 .map(new QueueCopies(runningImage())::renamed)
                 .toList());
@@ -105,6 +105,12 @@ final class RestoreRun {
             dropIfCancelled(withTopics, e);
             throw e;
         }
+    }
+
+    /** Without its link, a mirror never gets the records that it lacks, so readers must not wait for them. */
+    private Topic restored(Topic topic) {
+        Topic restored = mapping.restored(topic, inventory.epochBase(topic));
+        return restored.mode().isMirrored() ? restored : restored.withSplits(inventory.reachedSplits(topic));
     }
 
     /** The metadata leaves out a queue whose name was taken after it was chosen. Its backlog would then expire. */
