@@ -204,13 +204,15 @@ public final class Admin extends ClusterAdmin {
      * number.
      *
      * @param count the new total number of partitions
-     * @throws InvalidRequestException if the order would break, or the topic is compacted and has records
+     * @throws InvalidRequestException if the order would break, or the topic has records and is compacted or
+     *     deduplicates by message ID
      */
     public TopicDescription addPartitions(String name, int count) {
         return addPartitions(name, count, false);
     }
 
-    /** As {@link #addPartitions(String, int)}, even if a key's new records can then be read before its old ones. */
+    /** As {@link #addPartitions(String, int)}, even if a key's new records can then be read before its old ones, or
+     * an earlier message ID can be stored again. */
     public TopicDescription addPartitionsAllowingReordering(String name, int count) {
         return addPartitions(name, count, true);
     }

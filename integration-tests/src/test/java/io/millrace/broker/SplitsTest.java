@@ -19,6 +19,7 @@ import io.millrace.client.NewTopic;
 import io.millrace.client.Placement;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
+import io.millrace.client.QueueHandler;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.QueueWorker;
 import io.millrace.client.RecordMetadata;
@@ -45,6 +46,7 @@ import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.NewPartitions;
@@ -337,6 +339,84 @@ final class SplitsTest {
             await().atMost(PATIENCE).until(() -> numbers.size() >= 440);
         }
         assertInOrder(numbers, 440);
+    }
+
+    @Test
+    void theFirstMessagesOfAChildWaitForARewoundParent() {
+        client.admin().createTopic(NewTopic.of(topic, 1));
+        client.queues().create(topic, topic, true, QueueSettings.DEFAULT);
+        write(0, 400);
+        Queue<Integer> numbers = new ConcurrentLinkedQueue<>();
+        Semaphore permits = new Semaphore(400);
+        QueueWorker worker = client.work(topic).concurrency(2 * KEYS).handle(message -> {
+            permits.acquire();
+            numbers.add(number(message.value()));
+        });
+        try (worker) {
+            awaitQueue(0, "all_done");
+            client.admin().addPartitions(topic, 2);
+            awaitQueue(1, "all_done");
+            numbers.clear();
+            client.queues().rewind(topic, StartAt.start());
+            await().atMost(PATIENCE).until(permits::hasQueuedThreads);
+            write(400, 440);
+            awaitQueue(1, "parent_unfinished");
+            permits.release(440);
+            await().atMost(PATIENCE).until(() -> numbers.size() >= 440);
+        }
+        assertInOrder(numbers, 440);
+    }
+
+    private void awaitQueue(int partition, String kind) {
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(client.queues().explain(topic))
+                        .anyMatch(reason ->
+                                reason.partition() == partition && reason.kind().equals(kind)));
+    }
+
+    @Test
+    void aParkedKeyStaysParkedInAPartitionThatItHasLeft() {
+        String grown = topic + "-grown";
+        client.admin().createTopic(NewTopic.of(grown, 4));
+        int number = IntStream.range(0, KEYS)
+                .filter(one -> client.partitionOf(grown, key(one)).partition() == 3)
+                .findFirst()
+                .orElseThrow();
+        client.admin().createTopic(NewTopic.of(topic, 1));
+        client.queues().create(topic, topic, true, QueueSettings.DEFAULT);
+        write(number, number + 1);
+        Queue<Integer> numbers = new ConcurrentLinkedQueue<>();
+        QueueHandler handler = message -> numbers.add(number(message.value()));
+        QueueWorker first = client.work(topic).handle(handler);
+        try (first) {
+            awaitQueue(0, "all_done");
+        }
+        client.queues().park(topic, key(number), "on hold");
+        client.admin().addPartitions(topic, 2);
+        write(number + KEYS, number + KEYS + 1);
+        client.admin().addPartitions(topic, 4);
+        QueueWorker second = client.work(topic).handle(handler);
+        try (second) {
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(client.queues().explain(topic))
+                            .anyMatch(reason ->
+                                    reason.partition() == 1 && reason.message().contains("is parked in partition 0")));
+            client.queues().unpark(topic, key(number));
+            await().atMost(PATIENCE).until(() -> numbers.size() >= 2);
+        }
+        assertThat(numbers).containsExactly(number, number + KEYS);
+    }
+
+    @Test
+    void aTopicWithMessageIdsGrowsOnlyWithAConfirmation() {
+        client.admin().createTopic(NewTopic.of(topic, 1).configuredBy(Map.of("message.id.window.millis", "600000")));
+        client.admin().addPartitions(topic, 2);
+        write(0, KEYS);
+        assertThatThrownBy(() -> client.admin().addPartitions(topic, 4))
+                .hasMessageContainingAll("message IDs", "--allow-reordering");
+        client.admin().addPartitionsAllowingReordering(topic, 4);
+        write(KEYS, 2 * KEYS);
+        assertReplaysInOrder(2 * KEYS);
     }
 
     @Test

@@ -59,12 +59,11 @@ public record ReplayPlan(ByteString topicId, List<Span> spans, List<String> warn
                     && span.from().getNext() < span.to().getNext();
             next.add(isDeferred ? span.emptied() : span);
             if (awaited != null && isDeferred) {
-                more.add(
-                        "The replay of topic " + topic
-                                + " is caught up without the partitions that were split from partition "
-                                + awaited.parent()
-                                + ", because an open transaction or a mirror's lag hides its last records before the split."
- + " Continue from the bookmark later.");
+                more.add("The replay of topic " + topic
+                        + " is caught up without the partitions that were split from partition "
+                        + awaited.parent()
+                        + ", because an open transaction or a mirror's lag hides its last records before the split."
+                        + " Continue from the bookmark later.");
             }
             if (splits.isUnordered(span.partition(), span.from().getNext())) {
                 more.add(Splits.unorderedWarning(topic));

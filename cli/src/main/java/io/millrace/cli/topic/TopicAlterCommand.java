@@ -58,7 +58,8 @@ final class TopicAlterCommand extends ClientCommand {
     @Option(
             names = "--allow-reordering",
             description =
-                    "Add the partitions even if a key's new records can then be read before its old ones, in every replay.")
+                    "Add the partitions even if a key's new records can then be read before its old ones, in every replay,"
+                            + " or if a repeated message ID can be stored twice.")
     private boolean allowsReordering;
 
     @Option(

@@ -60,8 +60,7 @@ record ParentPositions(GroupPositions everywhere) {
         return waiting;
     }
 
-    private Map<Integer, PositionStanding> read(
-            UUID group, Topic topic, List<Integer> parents, long deadlineNanos) {
+    private Map<Integer, PositionStanding> read(UUID group, Topic topic, List<Integer> parents, long deadlineNanos) {
         return everywhere
                 .read(
                         group,

@@ -83,7 +83,9 @@ public final class ParentProgressCalls implements ParentProgress {
         RecordRouter keys = new RecordRouter(place.topic());
         reads.parked(place.id(), queue).forEach((hash, parked) -> {
             // A key that has moved on can still have messages in the child.
-            if (place.topic().splits().continues(keys.partitionOfKey(parked.key().toByteArray()), request.getChild())) {
+            if (place.topic()
+                    .splits()
+                    .continues(keys.partitionOfKey(parked.key().toByteArray()), request.getChild())) {
                 response.addParked(hash);
             }
         });

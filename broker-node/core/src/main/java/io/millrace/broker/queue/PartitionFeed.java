@@ -1,6 +1,5 @@
 package io.millrace.broker.queue;
 
-import io.millrace.replication.PartitionStatus;
 import com.google.common.primitives.Ints;
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.Tenure;
@@ -21,6 +20,7 @@ import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.Worker;
+import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.PartitionWatch;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.queue.QueueChange;

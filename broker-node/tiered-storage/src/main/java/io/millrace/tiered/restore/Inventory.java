@@ -114,7 +114,8 @@ final class Inventory {
         if (entry.hasPartition()) {
             sums.partitions++;
             if (!section.topic().splits().isEmpty()) {
-                sums.logEnds.put(entry.getPartition().getNumber(), entry.getPartition().getLogEnd());
+                sums.logEnds.put(
+                        entry.getPartition().getNumber(), entry.getPartition().getLogEnd());
             }
             sums.laterBytes = -1;
             sums.leaderEpoch = Math.max(sums.leaderEpoch, entry.getPartition().getLeaderEpoch());

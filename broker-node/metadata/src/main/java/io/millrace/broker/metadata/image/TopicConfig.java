@@ -99,7 +99,7 @@ public record TopicConfig(
         return new TopicConfig(
                 (int) Math.min(limitBytes, TopicSetting.MAX_BATCH_BYTES.number(set)),
                 timestamps(set),
-                TopicSetting.ID_WINDOW.number(set),
+                idWindowMillis(set),
                 CleanupConfig.effective(set),
                 TopicRetention.effective(set, retention),
                 tiering,
@@ -113,6 +113,11 @@ public record TopicConfig(
     /** Returns whether a topic with these stored settings requires schema IDs. */
     public static boolean checksSchemaIds(Map<String, String> set) {
         return TopicSetting.SCHEMA_VALIDATION.text(set).equals("id");
+    }
+
+    /** Returns the effective time for which a message id is stored where {@code set} was set. */
+    public static long idWindowMillis(Map<String, String> set) {
+        return TopicSetting.ID_WINDOW.number(set);
     }
 
     /** Returns the effective clock of timestamps where {@code set} was set. */

@@ -3,6 +3,7 @@ package io.millrace.broker.metadata.topic;
 import io.millrace.broker.metadata.image.CleanupConfig;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.image.TopicConfig;
 import io.millrace.broker.metadata.routing.Bounds;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -15,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 public final class GrowthRules {
     /** What a request for more partitions accepts. */
     public enum Consent {
-        /** The order of keys must be kept. */
+        /** The order of keys must be kept, and repeated message IDs must still be detected. */
         NONE,
-        /** The records of a key may be read out of order afterwards. */
+        /** The records of a key may be read out of order afterwards, and earlier message IDs may be accepted again. */
         REORDERING,
         /**
          * Kafka's protocol has no confirmation, so these rules never refuse it. Its producers choose partitions
@@ -46,10 +47,12 @@ public final class GrowthRules {
                     .asException();
         }
         boolean keepsOrder = !isKafka && splits && topic.canSplitInto(wanted.count());
-        if (keepsOrder || (hasRecords && isKeyless.getAsBoolean())) {
-            return false;
+        // An empty topic can get records with keys until it is split.
+        boolean breaksOrder = !keepsOrder && !(hasRecords && isKeyless.getAsBoolean());
+        if (!hasRecords || wanted.consent() != Consent.NONE) {
+            return breaksOrder;
         }
-        if (hasRecords && wanted.consent() == Consent.NONE) {
+        if (breaksOrder) {
             throw invalid(
                             topic,
                             "Adding partitions would break the order of keys: every replay could return a key's new records before its old"
@@ -58,7 +61,16 @@ public final class GrowthRules {
                                     + " --allow-reordering (allow_reordering in the API).")
                     .asException();
         }
-        return true; // An empty topic can get records until it is split.
+        if (TopicConfig.idWindowMillis(topic.config()) > 0) {
+            throw invalid(
+                            topic,
+                            "The topic discards records with repeated message IDs, but an added partition does not know the earlier"
+                                    + " IDs. A record from before the change would be stored twice if it is sent again. If no"
+                                    + " producer will do that, confirm with --allow-reordering (allow_reordering in the API)."
+                                    + " The order of keys is kept in either case.")
+                    .asException();
+        }
+        return false;
     }
 
     private static String cause(Topic topic, int count) {
