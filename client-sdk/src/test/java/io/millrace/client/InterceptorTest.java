@@ -78,6 +78,7 @@ class InterceptorTest {
 
     @Test
     @FullStage
+    @Timeout(120) // The test runs the compiler.
     @SuppressWarnings("try")
     void theExampleOfTheManualCarriesATraceIntoAReplay(@TempDir Path directory) throws Exception {
         broker.topic("orders", 1, Placement.RANGES);
