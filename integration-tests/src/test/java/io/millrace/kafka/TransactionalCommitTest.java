@@ -150,10 +150,16 @@ class TransactionalCommitTest {
         leaders.announced(input.shard().id(), 1, SELF);
     }
 
-    /** Reads the positions as OffsetFetch does with {@code require_stable}. */
+    /**
+     * Reads the positions as OffsetFetch does with {@code require_stable}. It does not show those without a commit, which the
+     * broker creates in the background.
+     */
     private List<PositionStanding> stablePositions() {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
-        return core.groups().classic().positions(BROKER, name, ClusterImage::servingShards, true, deadline);
+        return core.groups().classic().positions(BROKER, name, ClusterImage::servingShards, true, deadline).stream()
+                .filter(position ->
+                        position.commit().isCommitted() || position.commit().isPending())
+                .toList();
     }
 
     private ClassicGroups withOwnLeaders(ClassicGroups real) {
