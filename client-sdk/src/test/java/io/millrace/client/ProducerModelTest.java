@@ -16,7 +16,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -97,8 +96,6 @@ class ProducerModelTest {
 
         /** Whether a send that was checked has an unknown outcome. */
         private boolean hadUnknown;
-        /** Whether keys have moved between existing partitions, where their unsent records follow later ones of other keys. */
-        private boolean hasMixedKeys;
 
         Run(FakeCluster cluster, SplittableRandom random, Path tokenFile) throws IOException {
             this.cluster = cluster;
@@ -144,7 +141,6 @@ class ProducerModelTest {
         private void grow() {
             int before = cluster.partitions();
             int added = before <= 4 && random.nextBoolean() ? before : 1;
-            hasMixedKeys |= added != before;
             cluster.state.addPartitions("t", added);
         }
 
@@ -227,17 +223,14 @@ class ProducerModelTest {
                             .count());
             Map<Integer, String> places = new HashMap<>();
             for (int partition = 0; partition < cluster.partitions(); partition++) {
-                Map<String, Integer> last = new HashMap<>();
+                int last = -1;
                 for (LogRecord record : cluster.records(partition)) {
                     int number = ByteBuffer.wrap(requireNonNull(record.value())).getInt();
-                    String sequence = hasMixedKeys ? Arrays.toString(record.key()) : "all records";
-                    assertThat(number)
-                            .as("order of %s in partition %d", sequence, partition)
-                            .isGreaterThan(last.getOrDefault(sequence, -1));
+                    assertThat(number).as("order in partition %d", partition).isGreaterThan(last);
                     assertThat(places.put(number, partition + "/" + record.offset()))
                             .as("another copy")
                             .isNull();
-                    last.put(sequence, number);
+                    last = number;
                 }
             }
             for (int number = 0; number < sends.size(); number++) {

@@ -3,6 +3,7 @@ package io.millrace.client.produce;
 import io.millrace.client.cluster.TopicImage;
 import io.millrace.record.RecordHeader;
 import io.millrace.record.ReservedHeaders;
+import io.millrace.v1.Placement;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +27,13 @@ final class KeyLayout {
     /** Returns whether this metadata routes all keys in the same way. */
     boolean matches(TopicImage other) {
         return other.partitionCount() == image.partitionCount() && other.id().equals(image.id());
+    }
+
+    /** Returns whether keys have also moved between the partitions that an earlier layout of this topic had. */
+    boolean mixesKeysOf(KeyLayout earlier) {
+        return image.id().equals(earlier.image.id())
+                && image.placement() == Placement.MODULO
+                && partitionCount() % earlier.partitionCount() != 0;
     }
 
     /** Returns the partition of a record by its key or its message id; -1: any. */

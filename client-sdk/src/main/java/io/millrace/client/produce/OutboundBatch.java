@@ -117,16 +117,18 @@ final class OutboundBatch {
     /**
      * As {@link #split}, but returns one batch for each partition that the records have in another layout.
      *
-     * @param partition of this batch. Records without a key stay there
+     * @param partition of this batch. Records without a key stay there. So do all if the layout mixes the keys,
+     *     because they would arrive behind later records in another partition
      */
     Map<Integer, OutboundBatch> reroute(int partition, KeyLayout next) {
         ByteBuffer bytes = builder.build(Compression.NONE);
         BatchReader reader = new BatchReader(OWN_BATCH);
+        boolean staysWhole = next.mixesKeysOf(layout());
         int[] targets = new int[recordCount()];
         Map<Integer, Integer> sizes = new HashMap<>();
         reader.open(bytes, 0);
         for (int i = 0; reader.next(); i++) {
-            int found = pinned.get(i) ? partition : next.partitionOf(reader.key(), reader.headers());
+            int found = staysWhole || pinned.get(i) ? partition : next.partitionOf(reader.key(), reader.headers());
             targets[i] = found >= 0 ? found : partition % next.partitionCount();
             sizes.merge(targets[i], reader.recordBytes() + RECORD_MARGIN_BYTES, Integer::sum);
         }
