@@ -113,11 +113,13 @@ final class ReadmeIT {
             assertThat(run(blocks.get(8))).containsSubsequence("tea for Ada", "tea for Ada");
             assertThat(run(blocks.get(9))).contains("welcome, Ada");
             runQuickStart(blocks.get(0).group(2), blocks.get(2).group(2));
-            runGuide("produce", "1 record", ", offset 1", "stored at offset 3", "2 records");
+            runGuide("produce", "1 record", ", offset 1", "stored at offset 3", "12", "2 records");
             runGuide(
                     "replay",
                     "caught up",
                     "200000 flights.ndjson",
+                    "destination",
+                    "flight-export",
                     "16938 flights",
                     "199999 offsets remain",
                     "200000 flights; caught up: True");
