@@ -2,6 +2,7 @@ package io.millrace.broker.fetch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.millrace.broker.access.AccessImage;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Admission;
@@ -55,6 +56,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -90,13 +92,18 @@ abstract class FetchFixture {
     final AtomicLong indexViews = new AtomicLong();
     final AtomicLong shardLookups = new AtomicLong();
     final AtomicReference<ClusterImage> image = new AtomicReference<>(image(TOPIC));
-    final Admission admission = new Admission(1 << 20, 1, Duration.ofMinutes(1));
+    final Admission admission;
     final ClientFetches client;
     private final ShardLog log;
     final Shard shard;
     final Fetches fetches;
 
     FetchFixture(Path directory) {
+        this(directory, 1 << 20);
+    }
+
+    FetchFixture(Path directory, long memoryBytes) {
+        admission = new Admission(memoryBytes, 1, Duration.ofMinutes(1));
         log = counting(ShardLogs.open(
                 directory.resolve("shard"),
                 LogConfig.DEFAULT,
@@ -284,5 +291,14 @@ abstract class FetchFixture {
                         throw e.getCause();
                     }
                 }));
+    }
+
+    /** Returns a latch that keeps reads ahead from expiring. */
+    @CanIgnoreReturnValue
+    CountDownLatch moveToDisk() {
+        isOnDisk.set(true);
+        CountDownLatch expiry = new CountDownLatch(1);
+        var unused = timers.submit(() -> expiry.await(1, TimeUnit.HOURS));
+        return expiry;
     }
 }

@@ -20,7 +20,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -186,25 +185,6 @@ final class PendingFetchTest extends FetchFixture {
     }
 
     @Test
-    void aShortResponseLeavesTheOtherPartitionsToTheNextFetch() {
-        List<FetchQuery.Part> parts = List.of(
-                new FetchQuery.Part(null, "t", 0, 0, 1 << 20, null),
-                new FetchQuery.Part(null, "t", 1, 0, 1 << 20, null));
-        parts.forEach(part -> append(part.partition(), 600_000));
-
-        for (List<Long> expected : List.of(List.of(1L, 0L), List.of(0L, 1L))) {
-            PendingFetch fetch = client.alone(Caller.BROKER, new FetchQuery(parts, 1, 4 << 20, 0, Isolation.COMMITTED));
-            fetch.preferShortResponse();
-            CompletableFuture<FetchResult> result = fetch.read(4 << 20, ResponseBuffers.onHeap(), same -> same);
-            run(readers);
-
-            assertThat(join(result).answers())
-                    .map(answer -> ((FetchAnswer.Records) answer).nextOffset())
-                    .isEqualTo(expected);
-        }
-    }
-
-    @Test
     void aFetchWaitsHoweverManyOthersDo() {
         for (int i = 0; i < 110_000; i++) {
             var unused = shard.watch(new PartitionId(TOPIC, 1), () -> {});
@@ -226,10 +206,7 @@ final class PendingFetchTest extends FetchFixture {
         for (int i = 0; i < 5; i++) {
             append(0, VALUE_BYTES);
         }
-        isOnDisk.set(true);
-        CountDownLatch expiry = new CountDownLatch(1);
-        var unused = timers.submit(() -> expiry.await(1, TimeUnit.HOURS));
-        return expiry;
+        return moveToDisk();
     }
 
     @CanIgnoreReturnValue
