@@ -90,6 +90,51 @@ class QueueOrdersTest {
     }
 
     @Test
+    void aMessageThatIsProducedAfterARewindFollowsTheRedeliveriesOfItsKey(Sandbox millrace, MillraceClient client) {
+        String topic = millrace.topic("jobs", 1);
+        String queue = millrace.name("work");
+        client.queues().create(queue, topic, true, QueueSettings.DEFAULT);
+        publish(client, topic, 0, 3, 1);
+        ConcurrentLinkedQueue<Integer> seen = new ConcurrentLinkedQueue<>();
+        try (QueueWorker worker = client.work(queue).handle(message -> seen.add(number(message)))) {
+            long acked = 3;
+            for (int next = 3; next < 6; next++) {
+                awaitDone(client, queue, acked);
+                seen.clear();
+                client.queues().rewind(queue, StartAt.start());
+                publish(client, topic, next, next + 1, 1);
+                int count = next + 1;
+                await().atMost(SOON).until(() -> seen.size() >= count);
+                assertThat(List.copyOf(seen)).isSorted().hasSize(count);
+                acked += count;
+            }
+        }
+    }
+
+    @Test
+    void messagesThatWaitedBeforeARewindFollowItsRedeliveries(Sandbox millrace, MillraceClient client) {
+        String topic = millrace.topic("jobs", 1);
+        String queue = millrace.name("work");
+        client.queues().create(queue, topic, true, QueueSettings.DEFAULT);
+        publish(client, topic, 0, 2_500, 100);
+        ConcurrentLinkedQueue<Integer> seen = new ConcurrentLinkedQueue<>();
+        byte[] key = "key-0".getBytes(UTF_8);
+        try (QueueWorker worker = client.work(queue).concurrency(16).handle(message -> seen.add(number(message)))) {
+            awaitDone(client, queue, 2_500);
+            seen.clear();
+            client.queues().park(queue, key, "");
+            publish(client, topic, 2_500, 2_502, 100);
+            await().atMost(SOON).until(() -> seen.contains(2_501));
+            assertThat(seen).as("the key was parked before its message").containsExactly(2_501);
+
+            client.queues().rewind(queue, StartAt.start());
+            client.queues().unpark(queue, key);
+            await().atMost(SOON).until(() -> seen.stream().filter(n -> n % 100 == 0).count() >= 26);
+        }
+        assertThat(seen.stream().filter(n -> n % 100 == 0)).isSorted().doesNotHaveDuplicates();
+    }
+
+    @Test
     void aPurgedQueueHandsOutNothingOfWhatWaitedUntilItIsRewound(Sandbox millrace, MillraceClient client)
             throws Exception {
         String topic = millrace.topic("jobs", 1);

@@ -113,7 +113,8 @@ final class FeedRequests {
         boolean hasReady = !isPaused && known.backlog().ready(now) > 0;
         for (Worker worker : workers) {
             if (worker.isPulling() && !worker.awaitsMessages()) {
-                boolean isEmpty = !hasReady && !state.changesHead() && feed.hasRead(worker.pullEnd());
+                boolean isEmpty =
+                        !hasReady && !state.changesHead() && feed.hasRead(worker.pullEnd()) && !feed.awaitsRewind(now);
                 if (worker.wanted() == 0 || isPaused || isEmpty) {
                     long unread = counts.logEnd()
                             - Math.max(scan.cursor(), rows.orders().purgedTo());

@@ -9,6 +9,7 @@ package io.millrace.broker.queue;
  *
  * DISPATCHING --purge-----------------------> PURGING ------committed-----------> DISPATCHING
  * DISPATCHING --requeue, new time to live---> REORDERING ---committed, or read--> DISPATCHING
+ * DISPATCHING --rewind, park----------------> REORDERING ---the rows are read---> DISPATCHING
  * DISPATCHING --pause-----------------------> PAUSED -------resume--------------> DISPATCHING
  * DISPATCHING --start, rewind---------------> AWAITS_PARENT --split is passed---> DISPATCHING
  * DISPATCHING --too many leases-------------> LEASE_LIMIT --a lease ends--------> DISPATCHING

@@ -105,6 +105,12 @@ final class LookAhead {
         return isIndexed() || !isFull(now) || hasFewRowsBelow(from);
     }
 
+    /** Returns how many records a rewind may add from an offset on. The records that wait behind them cannot prevent that. */
+    int rewindRoom(long from, long now) {
+        int room = room(now);
+        return room == 0 && hasFewRowsBelow(from) ? memory.reserve() : room;
+    }
+
     private boolean hasFewRowsBelow(long offset) {
         return known.rowOffsets()
                         .filter(one -> one < offset)

@@ -208,7 +208,7 @@ public final class PartitionFeed {
         backlog.park(now.parked());
         parents.parked(now.parked());
         parents.begin();
-        backlog.withhold(rows.unreadFrom());
+        withhold();
         now.returned().forEach(known::add);
         if (isStrict) {
             scan.catchUpTo(now.lastOffset()); // A row must not overtake earlier records that have none.
@@ -230,7 +230,7 @@ public final class PartitionFeed {
     /** Checks for new orders of operators: to deliver dead or done records again, or to purge waiting ones. */
     void check() {
         if (isLive && !log.isClosed()) {
-            rows.look(this::ordered);
+            rows.look(this::ordered, this::turn);
             // A worker's room may have lapsed, another partition may have served a pull or freed memory, and shard
             // time may have made up for an outage.
             if (!scan.isAtEnd()
@@ -263,9 +263,17 @@ public final class PartitionFeed {
     }
 
     private void waitAgain(List<QueueRecord> records) {
-        backlog.withhold(rows.unreadFrom());
+        withhold();
         known.addMissing(records);
         turn();
+    }
+
+    /**
+     * Keeps records from overtaking unread rows, or the records that a rewind is about to return. An indexed queue does
+     * not wait for a rewind, because its priorities and limits need all records to be ready.
+     */
+    private void withhold() {
+        backlog.withhold(Math.min(rows.unreadFrom(), ahead.isIndexed() ? Long.MAX_VALUE : rewinding.next()));
     }
 
     /**
@@ -296,6 +304,11 @@ public final class PartitionFeed {
         if (!isLive || log.isClosed()) {
             limiting.noteCredit();
             return;
+        }
+        // An order is applied before any record that is produced after it, so no such record is dispatched unchecked.
+        rows.noticeHolds();
+        if (rows.isOutdated()) {
+            rows.look(this::ordered, this::turn);
         }
         // A rewind does not reach an empty partition, so the parent's progress counts only once there are records.
         if (parents.isDormant() && hasHadRecords()) {
@@ -337,9 +350,18 @@ public final class PartitionFeed {
         if (mayRead) {
             indexReader.readOn(ahead);
         }
-        if (rewinding.isOn() && !scan.isCatchingUp() && isDueWanted(now)) {
-            rewinding.goOn(ahead.room(now));
+        if (awaitsRewind(now)) {
+            rewinding.goOn(ahead.rewindRoom(rewinding.next(), now));
         }
+    }
+
+    /** Whether a rewind is about to return more records. */
+    boolean awaitsRewind(long now) {
+        return rewinding.isOn()
+                && !scan.isCatchingUp()
+                && rewinding.next() <= rows.unreadFrom()
+                && isShort(now)
+                && ahead.rewindRoom(rewinding.next(), now) > 0;
     }
 
     private boolean awaitsRows(long now) {
@@ -374,7 +396,11 @@ public final class PartitionFeed {
     }
 
     private boolean isMoreWanted(long now) {
-        return !ahead.hasEnough(now) && !rows.hasUnread() && !writes.isBehind() && queue.isTended();
+        return !rows.hasUnread() && isShort(now);
+    }
+
+    private boolean isShort(long now) {
+        return !ahead.hasEnough(now) && !writes.isBehind() && queue.isTended();
     }
 
     private boolean isDueWanted(long now) {
@@ -408,7 +434,10 @@ public final class PartitionFeed {
             return FeedState.PURGING;
         }
         // A message that returns to a strict queue keeps its place.
-        if (outbox.isRereading() || expiries.isRunning() || (isStrict && writes.hasUncommittedReturn())) {
+        if (rows.isOutdated()
+                || outbox.isRereading()
+                || expiries.isRunning()
+                || (isStrict && writes.hasUncommittedReturn())) {
             return FeedState.REORDERING;
         }
         if (queue.settings().paused()) {

@@ -61,6 +61,11 @@ final class RewindReader {
         return !left.isEmpty();
     }
 
+    /** Returns the first offset that the rewind has not passed, or {@link Long#MAX_VALUE} if there is no rewind. */
+    long next() {
+        return isOn() ? left.from() : Long.MAX_VALUE;
+    }
+
     /** Returns up to a number of records to the queue, unless a batch is in progress. */
     void goOn(int limit) {
         if (isBusy || left.isEmpty()) {

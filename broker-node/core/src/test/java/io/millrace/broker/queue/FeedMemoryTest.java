@@ -82,6 +82,20 @@ final class FeedMemoryTest {
     }
 
     @Test
+    void aRewindPassesTheMessagesThatFillTheMemory(@TempDir Path directory) throws Exception {
+        try (QueueRig rig = open(directory, 1, 1)) {
+            rig.append(0, 40, 1, Compression.NONE);
+            Hands worker = rig.worker();
+            settleInOrder(worker, Kind.ACK, 0, 30);
+            rig.order(new QueueChange.Rewind(0));
+            settleInOrder(worker, Kind.ACK, 0, 20);
+            // This time the memory is full of messages that have rows.
+            rig.order(new QueueChange.Rewind(5));
+            settleInOrder(worker, Kind.ACK, 5, 40);
+        }
+    }
+
+    @Test
     void delayedMessagesAreReadInParts(@TempDir Path directory) throws Exception {
         try (QueueRig rig = open(directory, 1, 1)) {
             Hands worker = rig.worker().credit(100);

@@ -37,6 +37,7 @@ public final class LeaseTimes {
         private final ConcurrentMap<Integer, Long> resumedNanos = new ConcurrentHashMap<>();
 
         private volatile int orders;
+        private volatile int holds;
 
         private void release(UUID queue) {
             memories.values().forEach(queues -> queues.remove(queue));
@@ -47,8 +48,11 @@ public final class LeaseTimes {
         }
 
         @SuppressWarnings("NonAtomicVolatileUpdate") // there is only one writer
-        private void ordered() {
+        private void ordered(QueueChange order) {
             orders++;
+            if (order instanceof QueueChange.Rewind || (order instanceof QueueChange.Park park && park.key() != null)) {
+                holds++;
+            }
         }
     }
 
@@ -161,7 +165,7 @@ public final class LeaseTimes {
                 settled.lastNanos = isKept ? nanos.getAsLong() : settled.lastNanos;
             }
         } else if (!(change instanceof QueueChange.Attach)) {
-            topics.computeIfAbsent(queue.topic(), any -> new OfTopic()).ordered();
+            topics.computeIfAbsent(queue.topic(), any -> new OfTopic()).ordered(change);
         }
     }
 
@@ -202,6 +206,12 @@ public final class LeaseTimes {
     public int orders(UUID topic) {
         OfTopic known = topics.get(topic);
         return known == null ? 0 : known.orders;
+    }
+
+    /** As {@link #orders}, for those that hold other messages back: rewinds, and the parking of keys. */
+    public int holds(UUID topic) {
+        OfTopic known = topics.get(topic);
+        return known == null ? 0 : known.holds;
     }
 
     /**

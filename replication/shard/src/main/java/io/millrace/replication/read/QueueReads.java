@@ -70,6 +70,11 @@ public record QueueReads(Source source, LeaseTimes leaseTimes) {
         return leaseTimes.orders(topic);
     }
 
+    /** See {@link LeaseTimes#holds}. */
+    public int holds(UUID topic) {
+        return leaseTimes.holds(topic);
+    }
+
     /** Returns the extent that contains an offset, or else the next one; null: there is none. */
     public @Nullable ExtentRow extent(PartitionId partition, long offset) {
         return source.read(partition, (rows, handle) -> ExtentRows.locate(rows, handle, offset));

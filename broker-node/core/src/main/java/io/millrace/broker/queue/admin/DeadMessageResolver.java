@@ -292,7 +292,7 @@ public final class DeadMessageResolver {
                             one.offset(),
                             one.death().getQueue(),
                             one.death().getReason(),
-                            "A rewind of the queue has yet to deliver the message again. Consume or purge it."));
+                            "The queue was rewound, and will redeliver this message. Consume or purge it instead."));
             letters.removeIf(isRewound);
         }
 

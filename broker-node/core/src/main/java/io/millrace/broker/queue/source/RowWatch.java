@@ -35,6 +35,12 @@ public final class RowWatch {
     /** The number of orders when the rows were read last. */
     private int seenOrders;
 
+    /** The number of orders that hold messages back, at the last call of {@link #noticeHolds}. */
+    private int noticedHolds;
+
+    /** The number of these orders that the feed has applied. */
+    private int appliedHolds;
+
     private long unreadFrom = Long.MAX_VALUE;
     private long unread;
     private int reading;
@@ -70,22 +76,40 @@ public final class RowWatch {
         readState(then);
     }
 
-    /** Reads the current state only if there are new orders of operators. An idle queue reads nothing. */
-    public void look(Consumer<Known> then) {
+    /** Checks whether a queue of the topic was rewound, or a key parked. Reads no rows. */
+    public void noticeHolds() {
+        noticedHolds = place.shard().queues().holds(place.id().topic());
+    }
+
+    /** Whether a noticed order may hold back records that are ready in memory. A {@link #look} ends that. */
+    public boolean isOutdated() {
+        return noticedHolds != appliedHolds;
+    }
+
+    /**
+     * Reads the current state only if there are new orders of operators. An idle queue reads nothing.
+     *
+     * @param otherwise called if the orders have not changed this queue on this partition
+     */
+    public void look(Consumer<Known> then, Runnable otherwise) {
         int ordered = place.shard().queues().orders(place.id().topic());
-        if (isLooking || ordered == seenOrders) {
+        if (isLooking || (ordered == seenOrders && !isOutdated())) {
             return;
         }
         isLooking = true;
         seenOrders = ordered;
+        int holds = noticedHolds;
         log.read(this::mark, mark -> {
             if (mark != null && mark.orders().revision() != orders.revision()) {
                 readState(known -> {
                     isLooking = false;
+                    appliedHolds = holds;
                     then.accept(known);
                 });
             } else {
                 isLooking = false;
+                appliedHolds = holds;
+                otherwise.run();
             }
         });
     }
