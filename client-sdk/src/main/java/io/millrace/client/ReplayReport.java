@@ -74,7 +74,8 @@ final class ReplayReport {
             }
             throw e;
         }
-        if (known.stream().anyMatch(ReplayReport::isOfReader)) {
+        boolean isOfReplay = known.stream().anyMatch(ReplayReport::isReport);
+        if (known.stream().anyMatch(position -> isOfReader(position, isOfReplay))) {
             throw Failures.of(Faults.invalid(
                     "group/" + group,
                     "Group " + group + " has committed offsets for topic " + topic
@@ -83,10 +84,21 @@ final class ReplayReport {
         }
     }
 
-    private static boolean isOfReader(GroupPosition position) {
-        return (position.origin() == GroupPosition.Origin.COMMITTED
-                        || position.origin() == GroupPosition.Origin.MIRRORED)
-                && !position.metadata().equals(METADATA);
+    private static boolean isReport(GroupPosition position) {
+        return position.metadata().equals(METADATA);
+    }
+
+    /**
+     * A reset and a first claim store no metadata, and a replay makes both itself. So the other partitions decide whose
+     * such an offset is.
+     */
+    private static boolean isOfReader(GroupPosition position, boolean isOfReplay) {
+        return switch (position.origin()) {
+            case COMMITTED, MIRRORED -> !isReport(position);
+            case RESET -> !isOfReplay;
+            case INITIAL -> !isOfReplay && position.position() > position.logStart();
+            case NONE -> false;
+        };
     }
 
     /**

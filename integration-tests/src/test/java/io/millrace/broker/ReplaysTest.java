@@ -297,6 +297,32 @@ final class ReplaysTest {
     }
 
     @Test
+    void aReplayDoesNotReportToAGroupThatWasOnlyResetOrPlaced() {
+        write(0, 4);
+        List<TopicPartition> all = IntStream.range(0, 4)
+                .mapToObj(number -> new TopicPartition(topic, number))
+                .toList();
+        client.groups().claim(topic, all, StartAt.end());
+        write(4, 6);
+        assertThat(consume("--report-as " + topic).err()).contains("Choose another name");
+        assertThat(reported()).containsExactly(2L, 2L, 0L, 0L);
+
+        client.groups().reset(topic, GroupScope.all(), StartAt.start());
+        assertThat(consume("--report-as " + topic).err()).contains("Choose another name");
+        assertThat(reported()).containsOnly(0L);
+    }
+
+    @Test
+    void aReplayKeepsItsNameAfterAResetOfSomePartitions() {
+        write(0, 2);
+        assertThat(consume("--report-as " + topic).lines()).hasSize(2);
+        client.groups().reset(topic, GroupScope.of(topic, List.of(0)), StartAt.start());
+
+        assertThat(consume("--report-as " + topic).lines()).hasSize(2);
+        assertThat(reported()).containsExactly(1L, 1L, 0L, 0L);
+    }
+
+    @Test
     void aFetchHidesAbortedRecordsUnlessItAsksForThem() {
         assertThatThrownBy(() -> client.transactions(topic).run(transaction -> {
                     transaction.send(record(0, "aborted"));
