@@ -15,6 +15,7 @@ import io.millrace.client.OffsetOutOfRangeException;
 import io.millrace.client.PartitionDescription;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
+import io.millrace.client.Replay;
 import io.millrace.client.StartAt;
 import io.millrace.client.Subscription;
 import io.millrace.client.TopicPartition;
@@ -158,6 +159,26 @@ class RetentionTurnedTest {
                 .orElseThrow()
                 .id();
         assertThat(kept.retention().pins()).containsExactly(new PartitionDescription.Pin(id, 0, ""));
+        millrace.clock().advance(Duration.ofMinutes(41));
+        assertThat(values(client, orders)).as("the bound").isEmpty();
+    }
+
+    @Test
+    void aNamedReplayKeepsWhatItHasNotRead(Sandbox millrace, MillraceClient client) {
+        String orders = millrace.topic("orders", 1);
+        client.admin()
+                .alterTopicConfig(
+                        orders, Map.of("retention.millis", "600000", "retain.unconsumed.millis", "3600000"), Set.of());
+        send(client, orders, "read");
+        try (Consumer consumer = client.newConsumer()) {
+            consumer.replay(Replay.of(orders).reportAs(millrace.name("export")));
+            assertThat(consumer.poll(Duration.ofSeconds(30))).hasSize(1);
+            consumer.commit();
+        }
+        send(client, orders, "unread");
+
+        millrace.clock().advance(Duration.ofMinutes(30));
+        assertThat(values(client, orders)).containsExactly("unread");
         millrace.clock().advance(Duration.ofMinutes(41));
         assertThat(values(client, orders)).as("the bound").isEmpty();
     }
