@@ -355,7 +355,8 @@ public final class Admin extends ClusterAdmin {
                                 answer.getOffset(),
                                 answer.getTimestampMillis(),
                                 answer.getLogStart(),
-                                answer.getLogEnd())));
+                                answer.getLogEnd(),
+                                answer.getSkippedBefore())));
         return found;
     }
 

@@ -118,6 +118,36 @@ final class ImportCommandsTest {
     }
 
     @Test
+    void anImportNoticesATrimOfSomeOfItsRecordsAndOfNoOthers() throws IOException {
+        run(0, "topic create TOPIC --partitions 1");
+        run(0, "produce TOPIC", "0\n");
+        Files.writeString(file, "1\n2\noops\n");
+        run(5, "produce TOPIC FILE");
+        run(0, "topic trim TOPIC --partitions 0 --before offset:1 --yes");
+        assertThat(run(5, "produce TOPIC FILE").err()).contains("run the command again");
+
+        run(0, "topic trim TOPIC --partitions 0 --before offset:2 --yes");
+        Files.writeString(file, "1\n2\n3\n");
+        assertThat(run(5, "produce TOPIC FILE").err()).contains("were deleted since", "--restart", "--resend");
+        run(0, "produce TOPIC FILE --resend");
+
+        assertThat(run(0, "consume TOPIC").lines()).containsExactly("2", "3");
+    }
+
+    @Test
+    void aNamedBookmarkContinuesAfterATrimAndWarnsOnce() {
+        run(0, "topic create TOPIC --partitions 1");
+        String produce = "produce TOPIC --bookmark FILE";
+        run(0, produce, "1\n2\n");
+        run(0, "topic trim TOPIC --partitions 0 --before offset:1 --yes");
+
+        assertThat(run(0, produce, "1\n2\n3\n").err()).contains("warning", "were deleted since");
+        assertThat(run(0, produce, "1\n2\n3\n4\n").err()).doesNotContain("warning");
+
+        assertThat(run(0, "consume TOPIC").lines()).containsExactly("2", "3", "4");
+    }
+
+    @Test
     void aFailedExportFailsTheImportThatItFeeds() {
         run(0, "topic create TOPIC");
         for (String command : List.of("consume", "search")) {

@@ -303,6 +303,9 @@ public final class ProduceCommand extends ClientCommand {
                 Producer producer = client.newProducer(config)) {
             ImportProgress stored =
                     new ImportProgress(bookmark, new TopicTarget(client, described, terminal), resume.start());
+            if (!stored.warning().isEmpty()) {
+                printError("millrace: warning: " + stored.warning());
+            }
             ProduceRun.Destination destination = new ProduceRun.Destination(new ProducerSink(producer), stored);
             return run(new ProduceRun(terminal, destination, rules, inputs(), encoder, onError, quiet));
         }

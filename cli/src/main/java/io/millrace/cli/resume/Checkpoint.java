@@ -10,10 +10,12 @@ import java.util.TreeMap;
  *
  * @param stored the first records of the input, which are all stored. An export has an entry for each of its partitions,
  *     because their records are interleaved differently each time that it is made
+ * @param spans for each partition of the topic that has some of these records, the offsets that enclose them
  * @param unconfirmedFrom for each partition of the topic, the offset from which it may have later records of the input.
  *     Empty if no later record is stored
  */
-record Checkpoint(String topicId, Map<Integer, Prefix> stored, Map<Integer, Long> unconfirmedFrom) {
+record Checkpoint(
+        String topicId, Map<Integer, Prefix> stored, Map<Integer, Span> spans, Map<Integer, Long> unconfirmedFrom) {
     private static final String TITLE = "millrace-import 1 ";
 
     /** The number of records, and one hash of all of them. */
@@ -27,7 +29,12 @@ record Checkpoint(String topicId, Map<Integer, Prefix> stored, Map<Integer, Long
 
     Checkpoint {
         stored = Map.copyOf(stored);
+        spans = Map.copyOf(spans);
         unconfirmedFrom = Map.copyOf(unconfirmedFrom);
+    }
+
+    Checkpoint withUnconfirmedFrom(Map<Integer, Long> offsets) {
+        return new Checkpoint(topicId, stored, spans, offsets);
     }
 
     boolean isEmpty() {
@@ -39,6 +46,9 @@ record Checkpoint(String topicId, Map<Integer, Prefix> stored, Map<Integer, Long
         new TreeMap<>(stored)
                 .forEach((source, prefix) ->
                         text.append("stored " + source + " " + prefix.records() + " " + prefix.hash() + "\n"));
+        new TreeMap<>(spans)
+                .forEach((partition, span) ->
+                        text.append("offsets " + partition + " " + span.from() + " " + span.to() + "\n"));
         new TreeMap<>(unconfirmedFrom)
                 .forEach((partition, offset) -> text.append("unconfirmed " + partition + " " + offset + "\n"));
         return text.toString();
@@ -51,6 +61,7 @@ record Checkpoint(String topicId, Map<Integer, Prefix> stored, Map<Integer, Long
             throw new IllegalArgumentException("it is not the bookmark of an import");
         }
         Map<Integer, Prefix> stored = new TreeMap<>();
+        Map<Integer, Span> spans = new TreeMap<>();
         Map<Integer, Long> unconfirmed = new TreeMap<>();
         for (String line : lines.subList(1, lines.size())) {
             List<String> words = Splitter.on(' ').splitToList(line);
@@ -58,12 +69,16 @@ record Checkpoint(String topicId, Map<Integer, Prefix> stored, Map<Integer, Long
                 stored.put(
                         Integer.valueOf(words.get(1)),
                         new Prefix(Long.parseLong(words.get(2)), Long.parseLong(words.get(3))));
+            } else if (line.matches("offsets \\d+ \\d+ \\d+")) {
+                spans.put(
+                        Integer.valueOf(words.get(1)),
+                        new Span(Long.parseLong(words.get(2)), Long.parseLong(words.get(3))));
             } else if (line.matches("unconfirmed \\d+ \\d+")) {
                 unconfirmed.put(Integer.valueOf(words.get(1)), Long.valueOf(words.get(2)));
             } else {
                 throw new IllegalArgumentException("it is corrupt");
             }
         }
-        return new Checkpoint(lines.get(0).substring(TITLE.length()), stored, unconfirmed);
+        return new Checkpoint(lines.get(0).substring(TITLE.length()), stored, spans, unconfirmed);
     }
 }

@@ -83,7 +83,7 @@ public final class ImportBookmark implements Closeable {
     }
 
     Checkpoint none() {
-        return new Checkpoint(topicId, Map.of(), Map.of());
+        return new Checkpoint(topicId, Map.of(), Map.of(), Map.of());
     }
 
     Checkpoint read() throws IOException {

@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
  * except {@link #completed}.
  *
  * <p>A checkpoint counts the first records of the input, which are all stored. A later run skips as many, and compares
- * their hash. Before a further record is sent, the checkpoint also gets the log ends of the topic. If the run then ends
- * without all acknowledgements, the next one reads the topic from there, and skips the records that it finds.
+ * their hash. It also checks that the topic still has their offsets. Before a further record is sent, the checkpoint
+ * gets the log ends of the topic. If the run then ends without all acknowledgements, the next one reads the topic from
+ * there, and skips the records that it finds.
  */
 public final class ImportProgress {
     /** A checkpoint waits for all acknowledgements, so it is rare. These limits bound what a later run must read. */
@@ -41,7 +42,12 @@ public final class ImportProgress {
     private final Map<Integer, Prefix> earlier;
     private final Unconfirmed unconfirmed;
     private final Map<Integer, Prefix> added = new HashMap<>();
-    private final Map<Integer, Long> ends;
+    private final Map<Integer, Long> ends = new ConcurrentHashMap<>();
+
+    /** The offsets that enclose the records of this run and of earlier ones, by partition. */
+    private final Map<Integer, Span> spans = new ConcurrentHashMap<>();
+
+    private final String warning;
     private Checkpoint last;
     private long recordsSinceCheckpoint;
     private long bytesSinceCheckpoint;
@@ -53,20 +59,39 @@ public final class ImportProgress {
 
     public ImportProgress(ImportBookmark bookmark, Target target, Start start) throws IOException {
         Checkpoint saved = start == Start.RESTART ? bookmark.none() : bookmark.read();
-        if (start == Start.CONTINUE && bookmark.isImplicit() && !saved.stored().isEmpty() && target.isEmpty()) {
-            // The user may have trimmed the topic to begin again, or its readers may have processed the records.
+        Map<Integer, Span> bounds = target.bounds();
+        Remains remains = Remains.of(saved.spans(), bounds, target);
+        // The user may have trimmed the topic to begin again, or its readers may have processed the records. A named
+        // bookmark is made to outlast them.
+        if (start == Start.CONTINUE && (remains.areLost() || (remains.areTrimmed() && bookmark.isImplicit()))) {
             throw new CliException(
                     ExitCode.REFUSED,
-                    "an earlier import of this input has stopped, and the records that it has stored were deleted since.\n"
-                            + "  Use --restart to import all records, or --resend to import only the rest.");
+                    "cannot continue the earlier import: " + remains.problem()
+                            + ".\n  Use --restart to import all records, including any that remain, or --resend to import"
+                            + " only the rest.");
         }
         boolean reads = start == Start.CONTINUE && !saved.unconfirmedFrom().isEmpty();
         this.bookmark = bookmark;
+        this.warning = remains.problem().isEmpty() ? "" : "continuing the earlier import, although " + remains.problem();
         this.earlier = saved.stored();
         this.unconfirmed = reads ? target.readFrom(saved.unconfirmedFrom()) : Unconfirmed.none();
-        this.ends = new ConcurrentHashMap<>(target.ends());
         this.mayHaveStored = !unconfirmed.isEmpty();
-        this.last = mayHaveStored ? saved : new Checkpoint(saved.topicId(), earlier, Map.of());
+        this.last = new Checkpoint(
+                saved.topicId(), earlier, remains.spans(), mayHaveStored ? saved.unconfirmedFrom() : Map.of());
+        spans.putAll(remains.spans());
+        // The partitions may have grown during the read.
+        (reads ? target.bounds() : bounds).forEach((partition, now) -> {
+            ends.put(partition, now.to());
+            long from = saved.unconfirmedFrom().getOrDefault(partition, 0L);
+            if (mayHaveStored && from < now.to()) {
+                spans.merge(partition, new Span(from, now.to()), Span::and);
+            }
+        });
+    }
+
+    /** Returns a clause about skipped records that the topic no longer has, or else an empty text. */
+    public String warning() {
+        return warning;
     }
 
     /**
@@ -88,7 +113,7 @@ public final class ImportProgress {
         boolean isNew = now.records() > stored.records() && !unconfirmed.take(content, record.timestampMillis());
         if (isNew) {
             if (last.unconfirmedFrom().isEmpty()) {
-                write(new Checkpoint(last.topicId(), last.stored(), ends));
+                write(last.withUnconfirmedFrom(ends));
             }
             send.run();
             recordsSinceCheckpoint++;
@@ -102,6 +127,7 @@ public final class ImportProgress {
     public void completed(@Nullable RecordMetadata metadata, @Nullable MillraceException error) {
         if (metadata != null) {
             ends.merge(metadata.partition(), metadata.offset() + 1, Math::max);
+            spans.merge(metadata.partition(), new Span(metadata.offset(), metadata.offset() + 1), Span::and);
         } else {
             hasFailed = true;
         }
@@ -119,7 +145,7 @@ public final class ImportProgress {
     /** To be called when all sends have completed. */
     public void checkpoint() {
         if (!hasFailed && unconfirmed.isEmpty()) {
-            write(new Checkpoint(last.topicId(), stored(), ends));
+            write(new Checkpoint(last.topicId(), stored(), spans, ends));
             mayHaveStored = false;
             recordsSinceCheckpoint = 0;
             bytesSinceCheckpoint = 0;
@@ -147,7 +173,7 @@ public final class ImportProgress {
         if (!stored().equals(added)) {
             throw differs();
         }
-        bookmark.finish(new Checkpoint(last.topicId(), added, Map.of()));
+        bookmark.finish(new Checkpoint(last.topicId(), added, spans, Map.of()));
     }
 
     /**
@@ -156,9 +182,9 @@ public final class ImportProgress {
      */
     public String stop() throws IOException {
         if (!hasFailed && unconfirmed.isEmpty()) {
-            last = new Checkpoint(last.topicId(), stored(), Map.of());
+            last = new Checkpoint(last.topicId(), stored(), spans, Map.of());
         } else if (!mayHaveStored) {
-            last = new Checkpoint(last.topicId(), last.stored(), Map.of());
+            last = last.withUnconfirmedFrom(Map.of());
         }
         if (last.isEmpty()) {
             bookmark.finish(last);

@@ -4,11 +4,11 @@ import java.util.Map;
 
 /** What an import must know about the records of its topic. */
 public interface Target {
-    /** Returns the log end of each partition. */
-    Map<Integer, Long> ends();
+    /** Returns the log start and the log end of each partition. */
+    Map<Integer, Span> bounds();
 
-    /** Returns whether the topic has no records. */
-    boolean isEmpty();
+    /** Returns whether an offset within the last {@link #bounds} was skipped after a recovery, a restore or a failover. */
+    boolean isSkipped(int partition, long offset);
 
     /**
      * Reads the records from these offsets on. Other partitions are read from their start.

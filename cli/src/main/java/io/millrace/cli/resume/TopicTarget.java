@@ -17,30 +17,57 @@ import io.millrace.client.StartAt;
 import io.millrace.client.TopicDescription;
 import io.millrace.client.TopicPartition;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 
-/** Looks up the records of an import's topic in the cluster. */
-public record TopicTarget(MillraceClient client, TopicDescription topic, Terminal terminal) implements Target {
+/** Looks up the records of an import's topic in the cluster. For one thread. */
+public final class TopicTarget implements Target {
     /** The broker may still be writing the last requests of the stopped import, so the topic is read for this long. */
     private static final Duration SETTLING = Duration.ofSeconds(1);
 
     private static final Duration POLL = Duration.ofMillis(200);
 
-    @Override
-    public Map<Integer, Long> ends() {
-        Map<Integer, Long> ends = new TreeMap<>();
-        bounds().forEach((partition, found) -> ends.put(partition.partition(), found.logEnd()));
-        return ends;
+    private final MillraceClient client;
+    private final TopicDescription topic;
+    private final Terminal terminal;
+
+    /** The partitions that had skipped offsets at the last lookup. Only these need further lookups. */
+    private final Set<Integer> withGaps = new HashSet<>();
+
+    public TopicTarget(MillraceClient client, TopicDescription topic, Terminal terminal) {
+        this.client = client;
+        this.topic = topic;
+        this.terminal = terminal;
     }
 
     @Override
-    public boolean isEmpty() {
-        return bounds().values().stream().allMatch(found -> found.logStart() == found.logEnd());
+    public Map<Integer, Span> bounds() {
+        Map<Integer, Span> bounds = new TreeMap<>();
+        ends().forEach((partition, found) -> {
+            bounds.put(partition.partition(), new Span(found.logStart(), found.logEnd()));
+            if (found.skipped() > 0) {
+                withGaps.add(partition.partition());
+            }
+        });
+        return bounds;
     }
 
-    private Map<TopicPartition, FoundOffset> bounds() {
+    @Override
+    public boolean isSkipped(int partition, long offset) {
+        return withGaps.contains(partition) && skippedBefore(partition, offset + 1) > skippedBefore(partition, offset);
+    }
+
+    private long skippedBefore(int number, long offset) {
+        TopicPartition partition = new TopicPartition(topic.name(), number);
+        Map<TopicPartition, FoundOffset> found = client.admin().offsets(List.of(partition), StartAt.offset(offset));
+        return Objects.requireNonNull(found.get(partition)).skipped();
+    }
+
+    private Map<TopicPartition, FoundOffset> ends() {
         List<TopicPartition> all = topic.partitions().stream()
                 .map(each -> new TopicPartition(topic.name(), each.partition()))
                 .toList();
@@ -50,7 +77,7 @@ public record TopicTarget(MillraceClient client, TopicDescription topic, Termina
     @Override
     public Unconfirmed readFrom(Map<Integer, Long> offsets) {
         long expected = 0;
-        for (Map.Entry<TopicPartition, FoundOffset> each : bounds().entrySet()) {
+        for (Map.Entry<TopicPartition, FoundOffset> each : ends().entrySet()) {
             long from = offsets.getOrDefault(each.getKey().partition(), 0L);
             if (from < each.getValue().logStart() || from > each.getValue().logEnd()) {
                 throw unknown(ExitCode.REFUSED, "records of " + each.getKey() + " have expired or were removed since");

@@ -17,6 +17,7 @@ import io.millrace.cli.record.ProduceCommand.Sink;
 import io.millrace.cli.resume.ImportBookmark;
 import io.millrace.cli.resume.ImportProgress;
 import io.millrace.cli.resume.ImportProgress.Start;
+import io.millrace.cli.resume.Span;
 import io.millrace.cli.resume.Target;
 import io.millrace.cli.resume.Unconfirmed;
 import io.millrace.client.Header;
@@ -69,13 +70,13 @@ class ProduceRunTest {
         }
 
         @Override
-        public Map<Integer, Long> ends() {
-            return Map.of(0, 0L);
+        public Map<Integer, Span> bounds() {
+            return Map.of(0, new Span(0, stored.size()));
         }
 
         @Override
-        public boolean isEmpty() {
-            return stored.isEmpty();
+        public boolean isSkipped(int partition, long offset) {
+            return false;
         }
 
         @Override

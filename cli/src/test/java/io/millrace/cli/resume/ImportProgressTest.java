@@ -62,15 +62,15 @@ class ImportProgressTest {
         }
 
         @Override
-        public Map<Integer, Long> ends() {
-            Map<Integer, Long> ends = new HashMap<>();
-            logs.forEach(log -> ends.put(ends.size(), (long) log.size()));
-            return ends;
+        public Map<Integer, Span> bounds() {
+            Map<Integer, Span> bounds = new HashMap<>();
+            logs.forEach(log -> bounds.put(bounds.size(), new Span(0, log.size())));
+            return bounds;
         }
 
         @Override
-        public boolean isEmpty() {
-            return logs.stream().allMatch(List::isEmpty);
+        public boolean isSkipped(int partition, long offset) {
+            return false;
         }
 
         @Override
@@ -185,6 +185,24 @@ class ImportProgressTest {
                 assertThat(progress.add(0, record, () -> progress.completed(topic.append(0, record), null)))
                         .isTrue();
             }
+        }
+    }
+
+    @Test
+    void noticesTheLossOfARecordThatARunHasFoundInTheTopic() throws IOException {
+        ProducerRecord record = ProducerRecord.of("t", "a".getBytes(UTF_8));
+        Topic topic = new Topic();
+        try (ImportBookmark bookmark = bookmark()) {
+            ImportProgress crashed = new ImportProgress(bookmark, topic, Start.CONTINUE);
+            assertThat(crashed.add(0, record, () -> topic.append(1, record))).isTrue();
+            ImportProgress stopped = new ImportProgress(bookmark, topic, Start.CONTINUE);
+            assertThat(stopped.add(0, record, () -> {})).isFalse();
+            var unused = stopped.stop();
+
+            topic.logs.get(1).clear();
+
+            assertThatThrownBy(() -> new ImportProgress(bookmark, topic, Start.CONTINUE))
+                    .hasMessageContaining("were lost since");
         }
     }
 

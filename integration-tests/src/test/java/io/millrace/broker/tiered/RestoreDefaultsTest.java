@@ -9,6 +9,7 @@ import io.millrace.client.QueueSettings;
 import io.millrace.client.QueueWorker;
 import io.millrace.client.admin.Access;
 import io.millrace.client.admin.Restore;
+import io.millrace.it.cluster.CliTool;
 import io.millrace.objects.format.Manifest;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.DirectoryStore;
@@ -148,6 +149,28 @@ class RestoreDefaultsTest {
             assertThat(broker.read("orders")).containsExactly("kept", "new");
             admin.setReadOnly("copy", false);
             assertThat(admin.describeTopic("copy").partitions().get(0).logEnd()).isOne();
+        }
+    }
+
+    @Test
+    void anImportDoesNotSkipRecordsThatARestoreHasLost(@TempDir Path home) {
+        String[] kept = {"produce", "orders", "--bookmark", home.resolve("kept").toString()};
+        String[] lost = {"produce", "orders", "--bookmark", home.resolve("lost").toString()};
+        Instant before;
+        try (BackedUpBroker source = start("source")) {
+            CliTool cli = CliTool.in(home, "127.0.0.1:" + source.broker.grpcPort());
+            source.client.admin().createTopic(NewTopic.of("orders", 1));
+            assertThat(cli.runWith("1\n", kept).exitCode()).isZero();
+            before = Objects.requireNonNull(source.backups.create().newest()).time();
+            assertThat(cli.runWith("8\n", lost).exitCode()).isZero();
+        }
+        try (BackedUpBroker target = start("target")) {
+            CliTool cli = CliTool.in(home, "127.0.0.1:" + target.broker.grpcPort());
+            target.restore(Restore.cluster().at(before));
+
+            assertThat(cli.runWith("8\n9\n", lost).err()).contains("were lost since", "--restart");
+            assertThat(cli.runWith("1\n2\n", kept).err()).startsWith("1 record stored");
+            assertThat(target.read("orders")).containsExactly("1", "2");
         }
     }
 
