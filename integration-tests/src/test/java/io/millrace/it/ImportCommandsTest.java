@@ -2,9 +2,11 @@ package io.millrace.it;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
+import io.millrace.broker.fixture.TestCluster;
 import io.millrace.broker.fixture.UniqueName;
 import io.millrace.cli.FakeTerminal;
 import io.millrace.cli.Main;
@@ -18,6 +20,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -145,6 +150,25 @@ final class ImportCommandsTest {
         assertThat(run(0, produce, "1\n2\n3\n4\n").err()).doesNotContain("warning");
 
         assertThat(run(0, "consume TOPIC").lines()).containsExactly("2", "3", "4");
+    }
+
+    @Test
+    void anImportWaitsAtItsStartForUnavailablePartitions(@Shared TestCluster cluster, @TempDir Path home)
+            throws Exception {
+        cli = CliTool.in(home, "127.0.0.1:" + cluster.broker(1).grpcPort());
+        run(0, "topic create TOPIC --partitions 6");
+        Files.writeString(file, "1\noops\n");
+        run(5, "produce TOPIC FILE");
+        Files.writeString(file, "1\n2\n");
+        cluster.stop(2);
+        cluster.stop(3);
+
+        CompletableFuture<CliTool.Run> continued = CompletableFuture.supplyAsync(() -> run(0, "produce TOPIC FILE"));
+        // The broker gives up a call for the partitions' bounds after 2 s.
+        assertThatThrownBy(() -> continued.get(5, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
+        cluster.start(2);
+
+        assertThat(continued.get(1, TimeUnit.MINUTES).err()).startsWith("1 record stored");
     }
 
     @Test
