@@ -55,6 +55,14 @@ public final class KeyHash {
     }
 
     /**
+     * Returns whether a growth under placement MODULO only splits partitions: each added one takes its keys from one of
+     * the earlier ones, and no key moves between those.
+     */
+    public static boolean moduloSplits(int partitions, int grownTo) {
+        return grownTo % partitions == 0;
+    }
+
+    /**
      * Returns the coordinate of a key by its hash: the 31 bits of the positive hash in reverse order. So the first bits
      * of a coordinate, which select the range, are the last bits of the hash, which modulo a power of two uses.
      */

@@ -1,6 +1,7 @@
 package io.millrace.client.produce;
 
 import io.millrace.client.cluster.TopicImage;
+import io.millrace.record.KeyHash;
 import io.millrace.record.RecordHeader;
 import io.millrace.record.ReservedHeaders;
 import io.millrace.v1.Placement;
@@ -33,7 +34,7 @@ final class KeyLayout {
     boolean mixesKeysOf(KeyLayout earlier) {
         return image.id().equals(earlier.image.id())
                 && image.placement() == Placement.MODULO
-                && partitionCount() % earlier.partitionCount() != 0;
+                && !KeyHash.moduloSplits(earlier.partitionCount(), partitionCount());
     }
 
     /** Returns the partition of a record by its key or its message id; -1: any. */

@@ -9,6 +9,7 @@ import io.millrace.broker.metadata.link.TopicMode;
 import io.millrace.broker.metadata.policy.QueueConfig;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
+import io.millrace.record.KeyHash;
 import io.millrace.replay.Splits;
 import io.millrace.replication.state.PartitionId;
 import java.util.List;
@@ -290,7 +291,8 @@ public record Topic(
 
     /** Whether each partition that is added up to this number takes its keys from one of the existing ones. */
     public boolean canSplitInto(int count) {
-        return placement == Placement.RANGES || (placement == Placement.MODULO && count % partitions.size() == 0);
+        return placement == Placement.RANGES
+                || (placement == Placement.MODULO && KeyHash.moduloSplits(partitions.size(), count));
     }
 
     /** Returns the topic with more partitions, which shards have to create. */
