@@ -85,7 +85,10 @@ async function workQueue(page) {
     command: 'millrace queue alter jobs --max-messages 0',
   });
   await act(buttonIn(page, 'Park key'), { fields: { Key: '@ann' }, effect: '@ann', command: 'millrace queue park jobs --key @@ann' });
-  await act(buttonIn(page, 'Unpark'), { effect: 'ann', command: 'millrace queue unpark jobs --key @@ann' });
+  await act(buttonIn(page, 'Park key'), { fields: { Key: '@ann' }, effect: 'already parked', command: /^millrace queue park/ });
+  await call('Queue.AlterQueue', { queue: 'jobs', settings: { paused: true } });
+  await act(buttonIn(page, 'Unpark'), { effect: 'until you resume the queue', command: 'millrace queue unpark jobs --key @@ann' });
+  await call('Queue.AlterQueue', { queue: 'jobs', settings: { paused: false } });
   await until('no key is parked', async () => !(await describe()).parked.length);
 
   await go(page, '#/queue/jobs/dead');

@@ -2,13 +2,20 @@
 import { ApiError, call, required, stream } from '../api/client.js';
 import { command } from '../api/command.js';
 import { TIME_ZONE, bytes, plural, time } from '../format.js';
+import { fromState } from './plan.js';
+
+async function backupEffect() {
+  const { state, error, newest } = await call('Backup.DescribeBackup', {});
+  if (state !== 'ACTIVE') throw new Error(`The cluster cannot take a restore point now. ${error}`);
+  const effect = newest ? 'Uploads all changes since the last restore point, and takes a new one.' : 'Uploads all data, and takes the first restore point.';
+  return error ? `${effect} This may fail, because the backup reports a problem, which its page shows.` : effect;
+}
 
 /** @type {Action} */
 export const createBackup = {
   label: 'Back up now',
   rights: ['administrator'],
-  plan: () => ({
-    effect: 'Uploads all changes since the last restore point, and takes a new one.',
+  plan: () => fromState(backupEffect, {
     command: command('backup create'),
     run: async () => `Created restore point ${required((await call('Backup.CreateBackup', {})).newest).number}.`,
   }),
@@ -82,13 +89,20 @@ export const restoreTopic = (repositories) => ({
   },
 });
 
+/** The text identifies the restore, so that a later one is not cancelled in its place. */
+async function cancelEffect() {
+  const { restore } = await call('Backup.DescribeBackup', {});
+  if (restore?.state !== 'RUNNING') throw new Error('No restore is running any more.');
+  const [what, created] = restore.topic ? [`topic ${restore.topic}`, 'that topic'] : ['the cluster', 'the topics that it has created'];
+  return `Ends the restore of ${what} as of ${time(required(restore.restorePoint).timeMillis)}, and deletes ${created}. The backup is not changed.`;
+}
+
 /** @type {Action} */
 export const cancelRestore = {
   label: 'Cancel restore',
   submit: 'End the restore',
   rights: ['administrator'],
-  plan: () => ({
-    effect: 'Ends the restore, and deletes the topics that it has created. The backup is not changed.',
+  plan: () => fromState(cancelEffect, {
     command: command('backup cancel'),
     run: () => call('Backup.CancelRestore', {}).then(() => 'Cancelled the restore.'),
   }),

@@ -29,3 +29,21 @@ export async function dryRun(change, { note, ...plan }) {
     },
   };
 }
+
+/**
+ * As `dryRun`, for a call that has none. `effectNow` reads the broker's state, and throws if the call would be refused.
+ * @param {() => Promise<string>} effectNow
+ * @param {Omit<Plan, 'effect'>} plan
+ * @returns {Promise<Plan>}
+ */
+export async function fromState(effectNow, plan) {
+  const effect = await effectNow();
+  return {
+    ...plan,
+    effect,
+    async run(progress, signal) {
+      if ((await effectNow()) !== effect) throw new PlanChanged();
+      return plan.run(progress, signal);
+    },
+  };
+}

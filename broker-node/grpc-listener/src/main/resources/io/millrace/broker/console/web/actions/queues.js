@@ -1,13 +1,13 @@
 // Changes of queues.
 import { preview, toBase64, toText } from '../api/bytes.js';
-import { call } from '../api/client.js';
+import { call, required } from '../api/client.js';
 import { command, curl } from '../api/command.js';
 import { parseFields } from '../api/fields.js';
 import { describeQueue } from '../api/queues.js';
 import { requireRight } from '../api/session.js';
 import { properties } from '../components/parts.js';
 import { parsePeriod, parseSize, periodInput, plural, sizeInput, sum } from '../format.js';
-import { dryRun } from './plan.js';
+import { dryRun, fromState } from './plan.js';
 import { changedQueues } from './policies.js';
 import { positionFields, positionOf } from './position.js';
 
@@ -204,6 +204,28 @@ export const deleteQueue = ({ name: queue, nativeQueue, topic }) => ({
   },
 });
 
+/** @type {(queue: string, key: string) => Promise<{isParked: boolean, isPaused: boolean}>} */
+async function keyState(name, key) {
+  const { queue, parked } = await call('Queue.DescribeQueue', { queue: name, maxPartitions: 1 });
+  return { isParked: parked.some((one) => one.key === key), isPaused: !!required(queue?.settings).paused };
+}
+
+/** @type {(queue: string, key: string) => Promise<string>} */
+async function parkEffect(queue, key) {
+  const { isParked, isPaused } = await keyState(queue, toBase64(key));
+  if (isParked) return `The key ${key} is already parked, and keeps its reason.`;
+  return `Holds back the messages with the key ${key} until you unpark it, except one that a worker has now. ${isPaused ? 'The queue is paused.' : 'Other keys continue.'}`;
+}
+
+/** @type {(queue: string, key: string) => Promise<string>} */
+async function unparkEffect(queue, key) {
+  const { isParked, isPaused } = await keyState(queue, key);
+  if (!isParked) return `The key ${preview(key)} is no longer parked.`;
+  return isPaused
+    ? `Unparks the key ${preview(key)}. Its messages wait until you resume the queue.`
+    : `Resumes the delivery of messages with the key ${preview(key)}.`;
+}
+
 /** @type {(queue: string) => Action} */
 export const parkKey = (queue) => ({
   label: 'Park key',
@@ -212,10 +234,9 @@ export const parkKey = (queue) => ({
     { name: 'key', label: 'Key', required: true },
     { name: 'reason', label: 'Reason' },
   ],
-  plan: ({ key, reason }) => ({
-    effect: `Holds back the messages with the key ${key} until you unpark it. Other keys continue.`,
+  plan: ({ key, reason }) => fromState(() => parkEffect(queue, key), {
     command: command('queue park', [queue], { key, reason }),
-    run: () => call('Queue.ParkKey', { queue, key: toBase64(key), reason }).then(() => `Parked ${key}.`),
+    run: () => call('Queue.ParkKey', { queue, key: toBase64(key), reason }).then(({ changed }) => (changed ? `Parked ${key}.` : `${key} was already parked.`)),
   }),
 });
 
@@ -223,9 +244,8 @@ export const parkKey = (queue) => ({
 export const unparkKey = (queue, key) => ({
   label: 'Unpark',
   rights: [['alter', 'queue', queue]],
-  plan: () => ({
-    effect: `Resumes the delivery of messages with the key ${preview(key)}.`,
+  plan: () => fromState(() => unparkEffect(queue, key), {
     command: toText(key) ? command('queue unpark', [queue], { key: toText(key) }) : curl('Queue.UnparkKey', { queue, key }),
-    run: () => call('Queue.UnparkKey', { queue, key }).then(() => `Unparked ${preview(key)}.`),
+    run: () => call('Queue.UnparkKey', { queue, key }).then(({ changed }) => (changed ? `Unparked ${preview(key)}.` : `${preview(key)} was not parked.`)),
   }),
 });
