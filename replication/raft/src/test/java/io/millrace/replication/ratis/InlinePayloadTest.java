@@ -108,6 +108,33 @@ class InlinePayloadTest {
         }
     }
 
+    @Test
+    void anOldCopyLeavesTheLogsOfAllReplicasOfAnIdleShard() throws IOException {
+        try (TestRaftGroup group = new TestRaftGroup(directory, 3)) {
+            Node leader = group.awaitLeader();
+            propose(group, leader, 1 << 10).join();
+            group.awaitEqual(names);
+            long copy = leader.host.end(0).index();
+            group.nodes().forEach(InlinePayloadTest::checkpoint);
+            assertThat(leader.log().missingPaddingBytes()).isZero();
+
+            group.skippedNanos.set(InlineCopies.MAX_AGE.toNanos());
+
+            assertThat(leader.log().missingPaddingBytes()).isPositive();
+            while (leader.log().missingPaddingBytes() > 0) {
+                group.propose(leader, "p".repeat(64 << 10), 0).join();
+            }
+            await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> {
+                for (Node node : group.nodes()) {
+                    checkpoint(node);
+                    assertThat(new RaftDirectory(TestShard.segments(node.path)).beginsAtOrAfter(copy + 1))
+                            .as("the log of broker %d begins after the copy", node.id)
+                            .isTrue();
+                }
+            });
+        }
+    }
+
     /** The next term begins a segment, so a former leader's last entry is the last one of a closed segment. */
     @Test
     void aPurgeKeepsTheLastEntryOfAReplicaThatIsDown() throws IOException {

@@ -27,6 +27,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +38,7 @@ public final class TestRaftGroup implements AutoCloseable {
     final LocalStreams.Net net = new LocalStreams.Net();
     final List<String> failStops = new CopyOnWriteArrayList<>();
     final AtomicInteger reopened = new AtomicInteger();
+    final AtomicLong skippedNanos = new AtomicLong();
     final Map<Integer, AtomicInteger> behind = new ConcurrentHashMap<>();
 
     private final int maxAttachedBytes;
@@ -100,7 +102,7 @@ public final class TestRaftGroup implements AutoCloseable {
                                     voter.incarnation(),
                                     voter.host(),
                                     voter.raftPort(),
-                                    System::nanoTime)
+                                    () -> System.nanoTime() + skippedNanos.get())
                             .over(Wire.PLAIN, addresses::get),
                     List.of(new RaftGroupSpec<>(0, 0, path.resolve("raft"), shardLog, machine, initial)),
                     exchange,
