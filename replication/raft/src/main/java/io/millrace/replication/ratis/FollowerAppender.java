@@ -22,6 +22,7 @@ import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppenderBase;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.apache.ratis.util.Timestamp;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -206,6 +207,12 @@ final class FollowerAppender extends LogAppenderBase {
             try {
                 pause = step();
                 wakesSoon = pause <= COMMIT_NANOS;
+            } catch (RaftLogIOException e) {
+                // A read also fails if Ratis interrupts this thread to stop it, or if the entry was purged meanwhile.
+                if (isRunning() && getFollower().getNextIndex() >= getRaftLog().getStartIndex()) {
+                    machine.unreadable(e);
+                }
+                throw e; // Ratis starts a new appender.
             } finally {
                 sending.unlock();
             }

@@ -163,6 +163,35 @@ class InlinePayloadTest {
     }
 
     @Test
+    void aLeaderPurgesEntriesThatItCannotReadSoThatTheFollowerCopiesACheckpoint() throws IOException {
+        try (TestRaftGroup group = new TestRaftGroup(directory, 3)) {
+            Node leader = group.awaitLeader();
+            int down = follower(leader);
+            propose(group, leader, 1).join();
+            group.awaitEqual(names);
+            group.stop(down);
+            // Ratis caches only a few segments, among them the one that the follower needs next.
+            for (int i = 0; i < 16 * MIB / InlineCopies.MAX_BYTES; i++) {
+                propose(group, leader, InlineCopies.MAX_BYTES).join();
+            }
+            checkpoint(leader);
+            Path files = TestShard.segments(leader.path);
+            Segment damaged = new RaftDirectory(files).segments().get(3);
+            Path file = files.resolve("log_" + damaged.first() + "-" + damaged.last());
+            byte[] bytes = Files.readAllBytes(file);
+            bytes[bytes.length / 2] ^= 1;
+            Files.write(file, bytes);
+
+            group.start(down);
+
+            await().atMost(Duration.ofSeconds(20)).until(() -> group.behind.containsKey(down));
+            assertThat(leader.log().firstIndex()).isGreaterThan(damaged.last());
+            propose(group, leader, 1).join();
+            assertThat(group.failStops).isEmpty();
+        }
+    }
+
+    @Test
     @Nightly
     void theLogStaysBoundedWhileAReplicaIsDownAndShrinksWhenItIsBack() throws IOException {
         try (TestRaftGroup group = new TestRaftGroup(directory, 3)) {
