@@ -117,6 +117,12 @@ final class FollowerAppender extends LogAppenderBase {
         this.broker = RaftVoter.brokerId(follower.getId().toString());
         this.progress = machine.followers()
                 .track(server.getInfo().getCurrentTerm(), follower.getId().toString());
+        // Ratis restarts a failed appender at index 0. If that is purged, a voter that needs no checkpoint gets no entries.
+        if (follower.getNextIndex() == 0
+                && server.getRaftLog().getStartIndex() > 0
+                && server.getRaftConf().getPeer(follower.getId()) != null) {
+            follower.setNextIndex(server.getRaftLog().getNextIndex());
+        }
         this.flight = new Flight(follower.getNextIndex());
     }
 

@@ -162,6 +162,7 @@ class InlinePayloadTest {
         }
     }
 
+    /** The first purge ends before the damage, so Ratis restarts the appender for a follower that needs no copy yet. */
     @Test
     void aLeaderPurgesEntriesThatItCannotReadSoThatTheFollowerCopiesACheckpoint() throws IOException {
         try (TestRaftGroup group = new TestRaftGroup(directory, 3)) {
@@ -173,16 +174,20 @@ class InlinePayloadTest {
             // Ratis caches only a few segments, among them the one that the follower needs next.
             for (int i = 0; i < 16 * MIB / InlineCopies.MAX_BYTES; i++) {
                 propose(group, leader, InlineCopies.MAX_BYTES).join();
+                if (i == 3 * MIB / InlineCopies.MAX_BYTES) {
+                    checkpoint(leader);
+                }
             }
-            checkpoint(leader);
             Path files = TestShard.segments(leader.path);
-            Segment damaged = new RaftDirectory(files).segments().get(3);
+            Segment damaged = new RaftDirectory(files).segments().get(4);
             Path file = files.resolve("log_" + damaged.first() + "-" + damaged.last());
             byte[] bytes = Files.readAllBytes(file);
             bytes[bytes.length / 2] ^= 1;
             Files.write(file, bytes);
 
             group.start(down);
+            await().atMost(Duration.ofSeconds(20)).until(() -> leader.log().firstIndex() > 0);
+            checkpoint(leader);
 
             await().atMost(Duration.ofSeconds(20)).until(() -> group.behind.containsKey(down));
             assertThat(leader.log().firstIndex()).isGreaterThan(damaged.last());
