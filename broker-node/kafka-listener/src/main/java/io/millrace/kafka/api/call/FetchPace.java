@@ -20,6 +20,12 @@ public final class FetchPace {
     /** Pauses of the client and the scheduler only add time, so an estimate falls at once, and rises slowly. */
     private static final double MAX_RISE = 1.05;
 
+    /**
+     * Short responses are used unless they seem slower by this factor. A single one finds the caches of the CPUs cold, and
+     * is slower than those that would follow it.
+     */
+    private static final double SHORT_ALLOWANCE = 1.3;
+
     private record Response(long nanos, long bytes) {}
 
     private double shortNanosPerByte = Double.POSITIVE_INFINITY;
@@ -45,7 +51,7 @@ public final class FetchPace {
         }
         boolean isTest = bytesSinceTest >= BYTES_PER_TEST;
         bytesSinceTest = isTest ? 0 : bytesSinceTest;
-        isShort = (shortNanosPerByte < fullNanosPerByte) != isTest;
+        isShort = (shortNanosPerByte < SHORT_ALLOWANCE * fullNanosPerByte) != isTest;
         return isShort;
     }
 

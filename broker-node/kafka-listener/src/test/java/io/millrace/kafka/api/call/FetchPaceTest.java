@@ -22,7 +22,7 @@ class FetchPaceTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"700, 700", "1500, 400", "3000, 700"})
+    @CsvSource({"1500, 700", "1000, 400", "3000, 700"})
     void aClientInAnotherZoneGetsFullResponses(long roundTripMicros, long microsPerShort) {
         assertThat(shortShare(roundTripMicros, microsPerShort)).isLessThan(0.03);
     }
