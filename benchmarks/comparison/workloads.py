@@ -36,7 +36,7 @@ FLIGHT_BATCHES = History("flight-batches", 100, "kafka-batches", copies=10)
 FLIGHT_BATCHES_LZ4 = History("flight-batches-lz4", 100, "kafka-batches-lz4", copies=10)
 EARTHQUAKES = History("earthquakes", 6, "kafka-batches", copies=200, events=BENCHMARKS.parent / "integration-tests/src/test/resources/io/millrace/it/earthquakes.ndjson.gz")
 LARGE_RECORDS = History("large-records", 6, "kafka-batches", 256, 2, record_bytes=100_000)
-ONE = History("one", 1, "kafka-batches", 48)
+ONE = History("one", 1, "kafka-batches", 192)
 SINGLES = History("singles", 100, "kafka-flushed", 100, records_per_flush=100)
 # Each turn of these workloads starts a new cluster. An option sets their size.
 FRESH_HISTORIES = {"fresh": History("fresh", 6, "kafka-batches", run_length=250), "fresh-small": History("fresh", 6, "kafka", run_length=15)}

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
@@ -19,6 +20,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +50,14 @@ final class KafkaClient implements Client {
     @Override
     public void createTopic(Topic topic) {
         NewTopic created = new NewTopic(topic.name(), topic.partitions(), (short) topic.replicas());
-        await(admin.createTopics(List.of(created.configs(topic.settings()))).all());
+        try {
+            await(admin.createTopics(List.of(created.configs(topic.settings()))).all());
+        } catch (CompletionException e) {
+            // Kafka's client repeats a request whose answer it has missed, and then finds the topic that it has created.
+            if (!(e.getCause() instanceof TopicExistsException)) {
+                throw e;
+            }
+        }
         // A Kafka broker that is still creating a partition rejects the first batch. If it accepts a later one, it
         // rejects the retry as out of order until the delivery timeout. So the first batch is sent alone.
         for (int partition = 0; partition < topic.partitions(); partition++) {
