@@ -37,7 +37,7 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- Two builds of one commit on the same JDK give the same bytes. -->
     <project.build.outputTimestamp>2026-11-25T00:00:00Z</project.build.outputTimestamp>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <!-- The launcher and deploy/release.sh set the commit. -->
     <millrace.commit/>
 
@@ -47,11 +47,9 @@
     <assertj.version>3.27.7</assertj.version>
     <avro.version>1.12.2</avro.version>
     <awaitility.version>4.4.1</awaitility.version>
-    <aws-sdk.version>2.61.7</aws-sdk.version>
+    <aws-sdk.version>2.61.10</aws-sdk.version>
     <commons-compress.version>1.28.0</commons-compress.version>
     <commons-io.version>2.22.0</commons-io.version>
-    <!-- Newer than the Error Prone compiler: grpc asks for it, and the annotations stay compatible. -->
-    <error-prone-annotations.version>2.54.0</error-prone-annotations.version>
     <grpc.version>1.86.0</grpc.version>
     <gson.version>2.15.0</gson.version>
     <guava.version>33.8.0-jre</guava.version>
@@ -62,8 +60,8 @@
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <kafka.version>4.4.0</kafka.version>
-    <!-- Only Wire and Okio use it. This is the newest version that one of them requires. -->
-    <kotlin.version>2.1.21</kotlin.version>
+    <!-- Only Wire and Okio use it. -->
+    <kotlin.version>2.5.0</kotlin.version>
     <!-- Also in the console's Pages.java, and in .ci/lint/package.json. -->
     <lit-html.version>3.3.2</lit-html.version>
     <logback.version>1.6.10</logback.version>
@@ -73,8 +71,8 @@
     <opentelemetry.version>1.69.1</opentelemetry.version>
     <picocli.version>4.7.7</picocli.version>
     <protobuf.version>4.37.1</protobuf.version>
-    <ratis.version>3.3.0</ratis.version>
-    <re2j.version>1.8</re2j.version>
+    <ratis.version>3.3.1</ratis.version>
+    <re2j.version>1.9</re2j.version>
     <reactive-streams.version>1.0.4</reactive-streams.version>
     <rocksdb.version>11.14.0</rocksdb.version>
     <slf4j.version>2.0.20</slf4j.version>
@@ -83,8 +81,8 @@
     <wire.version>7.2.2</wire.version>
     <zstd-jni.version>1.6.0-3</zstd-jni.version>
 
-    <!-- Checks: Error Prone 2.42 is the last that runs on JDK 17. -->
-    <error-prone.version>2.42.0</error-prone.version>
+    <!-- Checks -->
+    <error-prone.version>2.54.0</error-prone.version>
     <nullaway.version>0.14.4</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
 
@@ -108,10 +106,9 @@
     <!-- The highest tier of the JIT compiler. Tier 4 is faster only for tests that compute for minutes. -->
     <test.jit-tier>1</test.jit-tier>
 
-    <!-- Forked test JVMs. JaCoCo fills argLine (profile "coverage"); the profile "jdk24" fills jdk.test.args. -->
+    <!-- Forked test JVMs. JaCoCo fills argLine (profile "coverage"). Libraries use native code and Unsafe. -->
     <argLine/>
-    <jdk.test.args/>
-    <test.jvm.args>-Xmx768m -XX:MaxDirectMemorySize=2g -XX:TieredStopAtLevel=${test.jit-tier} -XX:ReservedCodeCacheSize=240m -XX:+Use${test.collector}GC -XX:MetaspaceSize=256m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off -Djava.util.concurrent.ForkJoinPool.common.parallelism=2 -Daws.disableEc2Metadata=true</test.jvm.args>
+    <test.jvm.args>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Xmx768m -XX:MaxDirectMemorySize=2g -XX:TieredStopAtLevel=${test.jit-tier} -XX:ReservedCodeCacheSize=240m -XX:+Use${test.collector}GC -XX:MetaspaceSize=256m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off -Djava.util.concurrent.ForkJoinPool.common.parallelism=2 -Daws.disableEc2Metadata=true</test.jvm.args>
 
     <!--
       Error Prone. Its warnings count as errors under -Werror; those off below are matters of taste:
@@ -296,7 +293,7 @@
       <dependency>
         <groupId>com.google.errorprone</groupId>
         <artifactId>error_prone_annotations</artifactId>
-        <version>${error-prone-annotations.version}</version>
+        <version>${error-prone.version}</version>
       </dependency>
       <dependency>
         <groupId>com.google.guava</groupId>
@@ -375,7 +372,7 @@
       <dependency>
         <groupId>org.xerial</groupId>
         <artifactId>sqlite-jdbc</artifactId>
-        <version>3.54.1.0</version>
+        <version>3.55.0.0</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>
@@ -582,9 +579,9 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
-            <argLine>@{argLine} ${test.jvm.args} ${jdk.test.args}</argLine>
+            <argLine>@{argLine} ${test.jvm.args}</argLine>
             <groups>${test.tags}</groups>
             <reportsDirectory>${project.build.directory}/surefire-${test.reports}</reportsDirectory>
             <statelessTestsetInfoReporter>
@@ -603,9 +600,9 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
-            <argLine>@{argLine} ${test.jvm.args} ${jdk.test.args}</argLine>
+            <argLine>@{argLine} ${test.jvm.args}</argLine>
             <reportsDirectory>${project.build.directory}/failsafe-${test.reports}</reportsDirectory>
             <statelessTestsetInfoReporter>
               <disable>${test.quiet}</disable>
@@ -668,17 +665,17 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-site-plugin</artifactId>
-          <version>3.21.0</version>
+          <version>3.22.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -688,12 +685,12 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-enforcer-plugin</artifactId>
-          <version>3.7.0</version>
+          <version>3.8.0</version>
         </plugin>
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.11.0</version>
+          <version>3.12.0</version>
           <configuration>
             <java>
               <palantirJavaFormat>
@@ -707,12 +704,12 @@
         <plugin>
           <groupId>org.jacoco</groupId>
           <artifactId>jacoco-maven-plugin</artifactId>
-          <version>0.8.15</version>
+          <version>0.8.16</version>
         </plugin>
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>5.1.12</version>
+          <version>5.1.14</version>
           <configuration>
             <protoc>${protobuf.version}</protoc>
             <plugins>
@@ -741,11 +738,12 @@
             <configuration>
               <rules>
                 <requireMavenVersion>
-                  <version>[3.9.6,)</version>
-                  <message>Use ./mvnw: the plugins of this build need Maven 3.9.6 or newer.</message>
+                  <version>[3.10,)</version>
+                  <message>Use ./mvnw: this build needs Maven 3.10 or newer.</message>
                 </requireMavenVersion>
                 <requireJavaVersion>
-                  <version>[17,26)</version>
+                  <version>[25,26)</version>
+                  <message>This build needs JDK 25. Install it, and set JAVA_HOME.</message>
                 </requireJavaVersion>
               </rules>
             </configuration>
@@ -937,16 +935,6 @@
       <modules>
         <module>benchmarks</module>
       </modules>
-    </profile>
-    <profile>
-      <!-- From JDK 24 on, native code and Unsafe (both used by libraries of ours) need these; 17 refuses the second. -->
-      <id>jdk24</id>
-      <activation>
-        <jdk>[24,)</jdk>
-      </activation>
-      <properties>
-        <jdk.test.args>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</jdk.test.args>
-      </properties>
     </profile>
   </profiles>
 </project>

@@ -10,10 +10,6 @@ updates:
         patterns: ["io.grpc:*", "io.netty:*", "com.google.protobuf:*"]
       build:
         patterns: ["org.apache.maven.plugins:*"]
-    ignore:
-      # Later versions do not run on JDK 17.
-      - dependency-name: com.google.errorprone:error_prone_core
-        versions: [">= 2.43"]
   - package-ecosystem: npm
     directories: [/.ci/lint, /docs/site, /examples/node, /integration-tests/clients/*]
     schedule:

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Rewrites millrace.classlist, from which `millrace prepare` creates the startup cache. The list has the classes that
-# three brokers and the common commands load. Needs JDK 17, kcat, and the ports 27070 to 27099.
+# three brokers and the common commands load. Needs JDK 25, kcat, and the ports 27070 to 27099.
 set -euo pipefail
 
 deploy="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"

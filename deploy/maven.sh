@@ -3,14 +3,14 @@
 #
 #   deploy/maven.sh DIR
 #
-# Needs a JDK 17. The first build takes some minutes. Add file://DIR as a repository to your build; see docs/develop/java.md.
+# Needs a JDK 25. The first build takes some minutes. Add file://DIR as a repository to your build; see docs/develop/java.md.
 set -euo pipefail
 home="$(cd -P "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
 [ $# = 1 ] && [ "${1#-}" = "$1" ] || { sed -n '2,6p' "$0" && exit 2; }
 mkdir -p "$1"
 out="$(cd -P "$1" && pwd)"
 jdk="${JAVA_HOME:-$(dirname "$(dirname "$(readlink -f "$(command -v javac || true)")")")}"
-[ -x "$jdk/bin/javadoc" ] || { echo "maven.sh: JDK 17 is required, but '$jdk' does not contain bin/javadoc. Install it or set JAVA_HOME." >&2 && exit 1; }
+[ -x "$jdk/bin/javadoc" ] || { echo "maven.sh: JDK 25 is required, but '$jdk' does not contain bin/javadoc. Install it or set JAVA_HOME." >&2 && exit 1; }
 built="$home/deploy/maven/target"
 scratch="$(mktemp -d)"
 trap 'rm -rf "$scratch"' EXIT

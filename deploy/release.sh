@@ -18,7 +18,7 @@
 #   RELEASE_IMAGE       the image repository that the chart uses by default
 #   RELEASE_MAINTAINER  "Name <address>" for the Debian package; default: the author of the last commit
 #
-# Needs a JDK 17, and dpkg-deb for the Debian package.
+# Needs a JDK 25, and dpkg-deb for the Debian package.
 # The directory deploy/target/release is deleted first.
 set -Eeuo pipefail
 deploy="$(cd -P "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
@@ -89,7 +89,7 @@ if [ -n "$wanted" ] && ! [[ "$wanted" =~ ^v?$NUMBER\.$NUMBER\.$NUMBER(-$LABEL(\.
 fi
 
 jdk="${JAVA_HOME:-$(dirname "$(dirname "$(readlink -f "$(command -v javac || true)")")")}"
-[ -x "$jdk/bin/jlink" ] || fail "JDK 17 is required, but '$jdk' does not contain bin/jlink. Install it or set JAVA_HOME."
+[ -x "$jdk/bin/jlink" ] || fail "JDK 25 is required, but '$jdk' does not contain bin/jlink. Install it or set JAVA_HOME."
 
 # The build is reproducible: equal sources give an equal archive.
 epoch="${SOURCE_DATE_EPOCH:-$(git -C "$home" log -1 --format=%ct 2>/dev/null || date +%s)}"

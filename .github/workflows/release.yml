@@ -38,7 +38,7 @@ jobs:
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
           # The packages bundle this Java, so it needs the newest security fixes.
           check-latest: true
       # The package requires the C library of its builder, so it is built on the oldest Debian that it supports.

@@ -33,7 +33,7 @@
     <dependency>
       <groupId>com.nimbusds</groupId>
       <artifactId>nimbus-jose-jwt</artifactId>
-      <version>10.11.1</version>
+      <version>10.11.2</version>
     </dependency>
     <!-- For the certificate of a standalone broker. -->
     <dependency>

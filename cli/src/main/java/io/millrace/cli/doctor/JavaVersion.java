@@ -4,10 +4,8 @@ package io.millrace.cli.doctor;
 public final class JavaVersion {
     private static final String SUBJECT = "java";
 
-    /** The oldest and the newest Java version that the build is tested with. */
-    private static final int OLDEST = 17;
-
-    private static final int NEWEST = 25;
+    /** The Java version that the build is tested with. */
+    private static final int TESTED = 25;
 
     private JavaVersion() {}
 
@@ -17,13 +15,13 @@ public final class JavaVersion {
 
     static Finding judge(Runtime.Version version) {
         String found = "Java " + version;
-        return version.feature() >= OLDEST && version.feature() <= NEWEST
+        return version.feature() == TESTED
                 ? Finding.ok(SUBJECT, found)
                 : Finding.warning(
                         SUBJECT,
                         found,
-                        "Millrace is tested with Java " + OLDEST + " to " + NEWEST
-                                + ". Set JAVA_HOME to one of these versions, or use the release archive, which includes a"
+                        "Millrace is tested with Java " + TESTED
+                                + ". Set JAVA_HOME to that version, or use the release archive, which includes a"
                                 + " Java runtime.");
     }
 }

@@ -49,9 +49,7 @@ final class JobProcess implements QueueHandler {
 
     /** Returns the charset in which this JVM encodes environment variables; the JVM derives it from the locale. */
     static Charset environmentCharset() {
-        return Runtime.version().feature() < 18
-                ? Charset.defaultCharset()
-                : Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"));
+        return Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"));
     }
 
     @Override

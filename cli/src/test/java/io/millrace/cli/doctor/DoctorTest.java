@@ -38,7 +38,7 @@ class DoctorTest {
 
     @Test
     void judgesTheJava() {
-        ok(JavaVersion.judge(Runtime.Version.parse("17.0.15+6")));
+        ok(JavaVersion.judge(Runtime.Version.parse("25.0.3+9")));
         warning(JavaVersion.judge(Runtime.Version.parse("31")), "Java 31");
     }
 

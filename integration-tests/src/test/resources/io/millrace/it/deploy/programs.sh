@@ -31,7 +31,7 @@ project() { # DEPENDENCIES [BOOT-VERSION]
 <modelVersion>4.0.0</modelVersion>
 ${2:+<parent><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-parent</artifactId><version>$2</version></parent>}
 <groupId>shop</groupId><artifactId>shop</artifactId><version>1</version>
-<properties><maven.compiler.source>17</maven.compiler.source><maven.compiler.target>17</maven.compiler.target></properties>
+<properties><maven.compiler.source>25</maven.compiler.source><maven.compiler.target>25</maven.compiler.target></properties>
 ${shown/<dependencies>/<dependencies>$1}
 </project>
 END

@@ -13,9 +13,8 @@ import org.slf4j.LoggerFactory;
  * collection earlier. It does so only after clients have used more than a quarter of some limit on state, so that other
  * brokers have no additional pauses.
  *
- * <p>Garbage must not raise the signal, and a request alone does not remove it. Java 17 ignores the request while a
- * thread compresses in native code, and G1 frees only the regions without any live object. So the signal rises only
- * when the JVM has counted the collections that remove the garbage.
+ * <p>Garbage must not raise the signal, and a request alone does not remove it, because G1 then frees only the regions
+ * without any live object. So the signal rises only when the JVM has counted the collections that remove the garbage.
  */
 public final class HeapPressure {
     /** While the pressure is high, a limit is divided by this. */
