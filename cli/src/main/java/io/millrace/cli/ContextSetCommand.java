@@ -58,7 +58,7 @@ final class ContextSetCommand extends TerminalCommand {
     public Integer call() throws IOException {
         rejectIf(!Context.isName(name), "invalid context name '" + name + "': use only letters, digits, '-' and '_'");
         try {
-            var unused = ClientConfig.of(bootstrap);
+            var _ = ClientConfig.of(bootstrap);
         } catch (IllegalArgumentException e) {
             throw new ParameterException(
                     spec.commandLine(), "--bootstrap " + bootstrap + ": " + e.getMessage(), e, null, bootstrap);

@@ -81,7 +81,7 @@ class ContextCommandsTest {
 
     private static ConnectionOptions.Target target(Terminal terminal, String... options) {
         ConnectionOptions connection = new ConnectionOptions();
-        var unused = new picocli.CommandLine(connection).parseArgs(options);
+        var _ = new picocli.CommandLine(connection).parseArgs(options);
         return connection.target(terminal);
     }
 

@@ -51,7 +51,7 @@ public record ClientConfig(
             throw new IllegalArgumentException(
                     "namespace must be at most 63 characters from a-z A-Z 0-9 . _ - / : @, not '" + namespace + "'");
         }
-        var unused = BrokerAddress.parseList(bootstrap);
+        var _ = BrokerAddress.parseList(bootstrap);
         Settings.within("request.timeout.millis", requestTimeout, Duration.ofMillis(1), Duration.ofHours(1));
         Settings.within("connect.timeout.millis", connectTimeout, Duration.ofMillis(1), Duration.ofMinutes(10));
         Settings.within("metadata.max.age.millis", metadataMaxAge, Duration.ofMillis(1), Duration.ofDays(1));
@@ -190,7 +190,7 @@ public record ClientConfig(
         public Builder tokenFile(Path file) {
             TokenSource.OfFile source = new TokenSource.OfFile(file);
             try {
-                var unused = source.get();
+                var _ = source.get();
             } catch (UncheckedIOException e) {
                 throw new IllegalArgumentException("token.file: " + e.getMessage(), e);
             }

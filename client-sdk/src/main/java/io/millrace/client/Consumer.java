@@ -488,7 +488,7 @@ public final class Consumer implements AutoCloseable {
     private static List<ConsumerRecord> collect(ToIntBiFunction<RecordSink, List<ConsumerRecord>> poll) {
         List<ConsumerRecord> records = new ArrayList<>();
         try {
-            var unused = poll.applyAsInt(
+            var _ = poll.applyAsInt(
                     (id, record, epoch) -> records.add(new RecordView(id, record, epoch).copy()), records);
         } catch (FaultException e) {
             throw Failures.of(e);

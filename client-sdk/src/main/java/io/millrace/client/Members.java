@@ -87,7 +87,7 @@ record Members(
                 time::nanos,
                 System::nanoTime,
                 random);
-        var unused = member.stopped().thenRun(thread::shutdown);
+        var _ = member.stopped().thenRun(thread::shutdown);
         member.start();
         if (Wire.startPoint(profile.start()).hasEnd()) {
             awaitAnswer(member, profile.group());
@@ -119,7 +119,7 @@ record Members(
     }
 
     private static MillraceException leave(GroupMember member, Fault why, Exception cause) {
-        var unused = member.leave();
+        var _ = member.leave();
         return Failures.of(why, cause);
     }
 }

@@ -73,7 +73,7 @@ public final class MillraceClient extends AdminApis implements AutoCloseable {
         this.connections = connections;
         this.background = background(name);
         if (isRenewable(config)) {
-            var unused = background.scheduleWithFixedDelay(connections::renewCredentials, 1, 1, TimeUnit.SECONDS);
+            var _ = background.scheduleWithFixedDelay(connections::renewCredentials, 1, 1, TimeUnit.SECONDS);
         }
         this.cluster = new ClusterView(
                 BrokerAddress.parseList(config.bootstrap()),

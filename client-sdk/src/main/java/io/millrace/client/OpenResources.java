@@ -42,7 +42,7 @@ final class OpenResources {
             resource.close().run();
             throw new IllegalStateException("the client is closed");
         }
-        var unused = ended.whenComplete((result, error) -> remove(resource));
+        var _ = ended.whenComplete((result, error) -> remove(resource));
     }
 
     private synchronized boolean put(Resource resource) {

@@ -108,7 +108,7 @@ final class PollingMember {
     }
 
     private List<ConsumerRecord> recordsOrThrow(RuntimeException failure, int maxRecords) {
-        var unused = assignment.round();
+        var _ = assignment.round();
         List<ConsumerRecord> records = hasThrown ? read(0, maxRecords) : List.of();
         hasThrown = records.isEmpty();
         if (hasThrown) {

@@ -94,7 +94,7 @@ public final class QueueWorkerBuilder {
                 transactionTimeout,
                 client.time());
         QueueWorker worker = begin(batch, work);
-        var unused = work.fatal().thenAccept(worker::fail);
+        var _ = work.fatal().thenAccept(worker::fail);
         return worker;
     }
 
@@ -103,7 +103,7 @@ public final class QueueWorkerBuilder {
         String topic = known.topic();
         try {
             // Loads the topic's metadata; from now on the client keeps track of the partition leaders.
-            var unused = client.cluster()
+            var _ = client.cluster()
                     .topic(topic, client.config().requestTimeout().toNanos());
         } catch (FaultException e) {
             throw Failures.of(e);

@@ -242,7 +242,7 @@ public final class Queues {
      * @throws InvalidRequestException if it has such messages and {@code force} is false
      */
     public void delete(String queue, boolean force) {
-        var unused = brokers.call(
+        var _ = brokers.call(
                 Unary.of(getDeleteQueueMethod()),
                 DeleteQueueRequest.newBuilder().setQueue(queue).setForce(force).build());
     }
@@ -263,7 +263,7 @@ public final class Queues {
      * @param force see {@link #delete}
      */
     public void deleteWithTopic(String queue, boolean force) {
-        var unused = brokers.call(
+        var _ = brokers.call(
                 Unary.of(getDeleteQueueMethod()),
                 DeleteQueueRequest.newBuilder()
                         .setQueue(queue)
@@ -529,7 +529,7 @@ public final class Queues {
     }
 
     private void postpone(PostponeMessageRequest.Builder request) {
-        var unused = brokers.call(Unary.of(getPostponeMessageMethod()), request.build());
+        var _ = brokers.call(Unary.of(getPostponeMessageMethod()), request.build());
     }
 
     private static io.millrace.v1.QueueSettings settings(QueueSettings settings) {

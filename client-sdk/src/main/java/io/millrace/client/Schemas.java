@@ -140,7 +140,7 @@ public final class Schemas {
 
     /** Deletes one version in the same way as {@link #deleteSubject}. */
     public void deleteVersion(String subject, int version, boolean permanent) {
-        var unused = delete(subject, positive(version), permanent);
+        var _ = delete(subject, positive(version), permanent);
     }
 
     /** Takes over a topic {@code _schemas} that another registry has written. Stop that registry first. */

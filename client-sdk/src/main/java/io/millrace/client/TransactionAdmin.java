@@ -95,7 +95,7 @@ public final class TransactionAdmin {
 
     /** Aborts the open transaction of an ID, as its timeout would. Fails if its outcome is already decided. */
     public void abort(String transactionalId) {
-        var unused = brokers.call(
+        var _ = brokers.call(
                 Unary.of(getAbortTransactionMethod()),
                 AbortTransactionRequest.newBuilder()
                         .setTransactionalId(transactionalId)

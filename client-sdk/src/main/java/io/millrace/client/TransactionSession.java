@@ -91,7 +91,7 @@ final class TransactionSession {
     void reset() {
         try {
             if (isUnfinished) {
-                var unused = abort();
+                var _ = abort();
             }
         } catch (FaultException e) {
             throw Failures.of(notCommitted(e.fault()), e);

@@ -18,16 +18,11 @@ final class Wire {
 
     static StartPoint startPoint(StartAt start) {
         StartPoint.Builder point = StartPoint.newBuilder();
-        if (start instanceof StartAt.Offset offset) {
-            point.setOffset(offset.offset());
-        } else if (start instanceof StartAt.Time time) {
-            point.setTimestampMillis(time.instant().toEpochMilli());
-        } else if (start instanceof StartAt.End) {
-            point.setEnd(true);
-        } else if (start instanceof StartAt.Start) {
-            point.setStart(true);
-        } else {
-            throw new AssertionError("no field for " + start);
+        switch (start) {
+            case StartAt.Offset offset -> point.setOffset(offset.offset());
+            case StartAt.Time time -> point.setTimestampMillis(time.instant().toEpochMilli());
+            case StartAt.End _ -> point.setEnd(true);
+            case StartAt.Start _ -> point.setStart(true);
         }
         return point.build();
     }

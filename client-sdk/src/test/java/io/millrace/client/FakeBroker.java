@@ -543,7 +543,7 @@ final class FakeBroker implements AutoCloseable {
         if (delayMillis == 0) {
             send(to, response.build());
         } else {
-            var unused = timer.schedule(() -> send(to, response.build()), delayMillis, TimeUnit.MILLISECONDS);
+            var _ = timer.schedule(() -> send(to, response.build()), delayMillis, TimeUnit.MILLISECONDS);
         }
         return true;
     }
@@ -612,6 +612,7 @@ final class FakeBroker implements AutoCloseable {
         }
 
         @Override
+        @SuppressWarnings("ReferenceEquality") // compares identity on purpose
         public StreamObserver<FetchRequest> fetch(StreamObserver<FetchResponse> to) {
             return new StreamObserver<>() {
                 @Override
@@ -622,7 +623,7 @@ final class FakeBroker implements AutoCloseable {
                         answerParked();
                         mostParked = Math.max(mostParked, parked.size());
                         if (!waits.done) {
-                            var unused = timer.schedule(
+                            var _ = timer.schedule(
                                     () -> {
                                         synchronized (lock) {
                                             answer(waits, true);
@@ -658,7 +659,7 @@ final class FakeBroker implements AutoCloseable {
                         checkLeader(each.getTopic(), each.getPartition());
                         FakePartition partition = partition(each.getTopic(), each.getPartition());
                         if (each.getPoint().hasOffset()) {
-                            var unused = partition.read(each.getPoint().getOffset(), 1); // This checks the bounds.
+                            var _ = partition.read(each.getPoint().getOffset(), 1); // This checks the bounds.
                         }
                         response.addAnswers(offsetAnswer(partition, each.getPoint()));
                     } catch (FaultException e) {

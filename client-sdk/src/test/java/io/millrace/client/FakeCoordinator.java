@@ -60,6 +60,7 @@ final class FakeCoordinator {
             private @Nullable Member member;
 
             @Override
+            @SuppressWarnings("ReferenceEquality") // compares identity on purpose
             public void onNext(JoinRequest request) {
                 synchronized (state.lock) {
                     heard.add(request);

@@ -240,7 +240,7 @@ class HandoverTest {
         cluster.create(1);
         cluster.append(0, 500, 1, Compression.NONE, any -> "k");
         PublisherSink sink = new PublisherSink(delivery -> {
-            var unused = CompletableFuture.runAsync(
+            var _ = CompletableFuture.runAsync(
                     delivery::finish, CompletableFuture.delayedExecutor(200, TimeUnit.MICROSECONDS));
         });
 

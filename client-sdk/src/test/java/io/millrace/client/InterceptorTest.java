@@ -133,7 +133,7 @@ class InterceptorTest {
                     isFirst.getAndSet(false) ? new FakeBroker.Act.Drop(false) : FakeBroker.Act.APPEND);
             broker.freeze();
             for (int i = 0; i < 5; i++) {
-                var unused = producer.send(ProducerRecord.of("orders", new byte[1], new byte[100]));
+                var _ = producer.send(ProducerRecord.of("orders", new byte[1], new byte[100]));
             }
             assertThat(buffered.value()).isGreaterThan(500);
             broker.thaw();

@@ -70,7 +70,7 @@ class ProducerModelTest {
 
         void readIgnored() {
             if (ignored != null) {
-                var unused = ignored.whenComplete((metadata, failure) -> {
+                var _ = ignored.whenComplete((metadata, failure) -> {
                     stored = metadata;
                     error = (MillraceException) failure;
                     calls.incrementAndGet();

@@ -47,7 +47,7 @@ class UnseenFailuresTest {
 
     @Test
     void flushThrowsOnceWithTheNumberOfFailedRecords() {
-        var unused = send(100);
+        var _ = send(100);
 
         assertThatThrownBy(producer::flush)
                 .isInstanceOf(InvalidRequestException.class)
@@ -58,10 +58,10 @@ class UnseenFailuresTest {
 
     @Test
     void closingTheProducerOrItsClientThrows() {
-        var unused = send(2);
+        var _ = send(2);
         assertThatThrownBy(producer::close).hasMessageContaining("2 records have failed");
 
-        var unusedFuture = client.newProducer().send(RECORD);
+        var _ = client.newProducer().send(RECORD);
         assertThatThrownBy(client::close).hasMessageContaining("1 record has failed");
     }
 
@@ -76,22 +76,22 @@ class UnseenFailuresTest {
                         .exceptionally(error -> -1L)
                         .isDone());
         checks.forEach(check -> {
-            var unused = check.apply(producer.send(RECORD));
+            var _ = check.apply(producer.send(RECORD));
         });
         List<CompletableFuture<RecordMetadata>> failed = send(checks.size());
         assertThatThrownBy(producer.send(RECORD)::join).hasCauseInstanceOf(InvalidRequestException.class);
         for (int i = 0; i < checks.size(); i++) {
-            var unused = checks.get(i).apply(failed.get(i));
+            var _ = checks.get(i).apply(failed.get(i));
         }
         producer.send(RECORD, (stored, error) -> {});
-        var unused = producer.send(RECORD).thenAccept(stored -> {});
+        var _ = producer.send(RECORD).thenAccept(stored -> {});
 
         assertThatThrownBy(producer::flush).hasMessageContaining("1 record has failed");
     }
 
     @Test
     void theSendingThreadLearnsOfAFailureThatAnotherThreadHasFlushed() {
-        var unused = send(3);
+        var _ = send(3);
 
         assertThatThrownBy(CompletableFuture.runAsync(producer::flush)::join)
                 .hasMessageContaining("3 records have failed");

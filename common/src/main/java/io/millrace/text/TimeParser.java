@@ -77,7 +77,7 @@ public record TimeParser(@Nullable ZoneId zone) {
 
     private static boolean isDuration(String text) {
         try {
-            var unused = Durations.parse(text);
+            var _ = Durations.parse(text);
             return true;
         } catch (IllegalArgumentException e) {
             return false;

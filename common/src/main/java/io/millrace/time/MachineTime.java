@@ -34,6 +34,6 @@ record MachineTime(InstantSource wallClock, LongSupplier monotonic) implements T
     @Override
     @SuppressWarnings("WaitNotInLoop") // the caller loops, as with the condition itself
     public void await(ReentrantLock lock, Condition signal, long nanos) throws InterruptedException {
-        var unused = signal.awaitNanos(nanos);
+        var _ = signal.awaitNanos(nanos);
     }
 }

@@ -62,7 +62,7 @@ final class ConsumerLifeTest extends BrokerFixture {
         channel.queueDeclare("uneven", true, false, false, null);
         publish("uneven", 100, 32 << 10);
         channel.basicQos(1);
-        var unused = consume("uneven");
+        var _ = consume("uneven");
 
         for (int done = 1; done <= 100; done++) {
             long tag = nextTag();
@@ -177,7 +177,7 @@ final class ConsumerLifeTest extends BrokerFixture {
                 "blocked",
                 true,
                 (tag, delivery) -> {
-                    var unused = resumed.join();
+                    var _ = resumed.join();
                     numbers.add(ByteBuffer.wrap(delivery.getBody()).getInt());
                 },
                 tag -> {});

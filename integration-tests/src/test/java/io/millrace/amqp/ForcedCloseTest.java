@@ -85,7 +85,7 @@ final class ForcedCloseTest {
     @Test
     void theBrokerStops() throws Exception {
         brokers.add(TestBroker.startWithAmqp(directory));
-        var unused = connect();
+        var _ = connect();
         brokers.remove(0).close();
         expectClosed(10, "broker forced connection closure with reason 'shutdown'");
     }

@@ -94,13 +94,13 @@ final class MutatedFramesTest {
                 in.writerIndex(Math.min(bytes.length, in.writerIndex() + 1 + random.nextInt(100)));
                 for (var frame = reader.next(in); frame != null; frame = reader.next(in)) {
                     if (frame instanceof OfHeader header) {
-                        var unused = RoutingKeys.of(
+                        var _ = RoutingKeys.of(
                                 "",
                                 Properties.readPublished(header.properties()).headers());
                         Properties.read(Properties.edited(header.properties(), Map.of("a", 1), Set.of("CC"), false));
                     } else if (frame instanceof OfMethod called
                             && called.method() instanceof ClientMethod.StartOk begun) {
-                        var unused = SaslCredentials.of(begun.mechanism(), begun.response());
+                        var _ = SaslCredentials.of(begun.mechanism(), begun.response());
                     } else if (frame instanceof OfBody body) {
                         assertThat(body.bytes().readableBytes()).isLessThanOrEqualTo(bytes.length);
                     }

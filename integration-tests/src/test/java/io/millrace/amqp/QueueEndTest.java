@@ -230,7 +230,7 @@ final class QueueEndTest {
     }
 
     static void setPolicy(TestBroker broker, String queue, Map<String, Object> definition) {
-        var unused = broker.broker
+        var _ = broker.broker
                 .core()
                 .namespaces()
                 .policies()

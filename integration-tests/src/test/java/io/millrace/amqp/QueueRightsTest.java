@@ -66,7 +66,7 @@ final class QueueRightsTest {
     @ParameterizedTest
     @MethodSource("names")
     void theRulesOfAQueueProtectItsTopic(String queue) throws Exception {
-        var unused = ann.createChannel().queueDeclare(queue, true, false, false, Map.of());
+        var _ = ann.createChannel().queueDeclare(queue, true, false, false, Map.of());
         try (MillraceClient client = secured.connect("default", "")) {
             String topic = client.queues().describe(queue).queue().topic();
             assertThat(secured.access()
@@ -95,7 +95,7 @@ final class QueueRightsTest {
                 .addRules(List.of(
                         new Rule(false, "user:" + user, "", Kind.TOPIC, "", true, Operation.READ),
                         new Rule(false, "user:" + user, "", Kind.QUEUE, "", true, Operation.READ)));
-        var unused = ann.createChannel().queueDeclare(queue, true, false, false, Map.of());
+        var _ = ann.createChannel().queueDeclare(queue, true, false, false, Map.of());
         try (MillraceClient client = secured.connect("default", "")) {
             String topic = client.queues().describe(queue).queue().topic();
             client.queues().delete(queue, true);
@@ -114,7 +114,7 @@ final class QueueRightsTest {
 
     @Test
     void aQueueWithASimilarNameDoesNotOpenTheTopicOfAnother() throws Exception {
-        var unused = ann.createChannel().queueDeclare("hr/bonus", true, false, false, Map.of());
+        var _ = ann.createChannel().queueDeclare("hr/bonus", true, false, false, Map.of());
         secured.user("clerk", false);
         secured.access()
                 .addRules(List.of(
@@ -133,7 +133,7 @@ final class QueueRightsTest {
 
     @Test
     void sendingMessagesToTheDeadLetterExchangeNeedsTheRightToReadThem() throws Exception {
-        var unused = ann.createChannel()
+        var _ = ann.createChannel()
                 .queueDeclare("wages", true, false, false, Map.of("x-dead-letter-exchange", "amq.fanout"));
         secured.user("ops", false);
         secured.access().addRules(List.of(SecuredBroker.rule("ops", Operation.ALTER, Kind.QUEUE, "wages")));
@@ -176,7 +176,7 @@ final class QueueRightsTest {
             assertThatThrownBy(() -> bob.createChannel().exchangeDeclare("secret", "direct", true, false, arguments))
                     .rootCause()
                     .hasMessageContaining("read access to exchange 'secret'");
-            var unused = ann.createChannel().exchangeDeclare("secret", "direct", true, false, arguments);
+            var _ = ann.createChannel().exchangeDeclare("secret", "direct", true, false, arguments);
             assertThat(bob.createChannel().exchangeDeclare("secret", "direct", true, false, arguments))
                     .isNotNull();
         }
@@ -185,8 +185,8 @@ final class QueueRightsTest {
     @Test
     void theAuditLogHasBindingsAndFailedChanges() throws Exception {
         Channel channel = ann.createChannel();
-        var unused = channel.queueDeclare("audited", true, false, false, Map.of());
-        var unusedBind = channel.queueBind("audited", "amq.topic", "orders.#");
+        var _ = channel.queueDeclare("audited", true, false, false, Map.of());
+        var _ = channel.queueBind("audited", "amq.topic", "orders.#");
         assertThatThrownBy(() -> channel.queueDeclare("audited", false, false, false, Map.of()))
                 .rootCause()
                 .hasMessageContaining("inequivalent");
@@ -202,7 +202,7 @@ final class QueueRightsTest {
     void theUserIdOfAMessageIsThatOfItsPublisher() throws Exception {
         try (Connection bob = connect("bob")) {
             Channel channel = bob.createChannel();
-            var unused = channel.confirmSelect();
+            var _ = channel.confirmSelect();
             channel.basicPublish(
                     "amq.direct",
                     "",

@@ -169,7 +169,7 @@ final class RouteRightsTest {
     private static void forgetDeclarer(String topic) {
         MetadataShard metadata = secured.broker.broker.core().metadata();
         UUID id = stored(topic).id();
-        var unused = metadata.topics()
+        var _ = metadata.topics()
                 .alter(id, new TopicChanges.Settings(Map.of(), Set.of(), Map.of(), Set.of(QueueConfig.DECLARER)));
     }
 
@@ -182,11 +182,11 @@ final class RouteRightsTest {
 
     private static void publish(Channel channel, String exchange, String key, String body, List<String> copies)
             throws Exception {
-        var unused = channel.confirmSelect();
+        var _ = channel.confirmSelect();
         AMQP.BasicProperties properties =
                 new AMQP.BasicProperties.Builder().headers(Map.of("CC", copies)).build();
         channel.basicPublish(exchange, key, properties, body.getBytes(UTF_8));
-        var unusedAck = channel.waitForConfirms(PATIENCE.toMillis());
+        var _ = channel.waitForConfirms(PATIENCE.toMillis());
     }
 
     private interface Step {
@@ -246,7 +246,7 @@ final class RouteRightsTest {
 
         List<String> values(String topic) {
             List<String> values = new ArrayList<>();
-            var unused = admin.search(topic)
+            var _ = admin.search(topic)
                     .run(record -> values.add(new String(Objects.requireNonNull(record.value()), UTF_8)));
             return values;
         }

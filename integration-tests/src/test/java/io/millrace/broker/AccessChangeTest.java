@@ -89,7 +89,7 @@ final class AccessChangeTest {
 
     /** Creates a user with a password, and returns a session. */
     private static String session(String user) throws Exception {
-        var unused = admin().createUser(CreateUserRequest.newBuilder()
+        var _ = admin().createUser(CreateUserRequest.newBuilder()
                 .setName(user)
                 .setPassword(PASSWORD)
                 .build());
@@ -104,7 +104,7 @@ final class AccessChangeTest {
 
     @Test
     void aTokenEndsWithTheTokenThatCreatedIt() throws Exception {
-        var unused = secured.user("ci");
+        var _ = secured.user("ci");
         CreateTokenResponse parent = admin().createToken(CreateTokenRequest.newBuilder()
                 .setUser("ci")
                 .setLifetimeMillis(Duration.ofHours(1).toMillis())
@@ -127,7 +127,7 @@ final class AccessChangeTest {
                         grandchild);
         assertThat(who(grandchild.getText())).isEqualTo("ci");
 
-        var unusedRevoked = admin().revokeToken(RevokeTokenRequest.newBuilder()
+        var _ = admin().revokeToken(RevokeTokenRequest.newBuilder()
                 .setId(parent.getToken().getId())
                 .build());
         assertThat(refusal(() -> who(child.getText()))).isEqualTo(ErrorCode.UNAUTHENTICATED);
@@ -143,7 +143,7 @@ final class AccessChangeTest {
                 .isEqualTo(ErrorCode.UNAUTHENTICATED);
         CreateTokenResponse token = ann.createToken(
                 CreateTokenRequest.newBuilder().setCurrentPassword(PASSWORD).build());
-        var unused = ann.logout(LogoutRequest.getDefaultInstance());
+        var _ = ann.logout(LogoutRequest.getDefaultInstance());
         assertThat(who(token.getText())).isEqualTo("ann");
         assertThat(token.getToken().getExpiresMillis() - token.getToken().getCreatedMillis())
                 .isEqualTo(Duration.ofDays(90).toMillis());
@@ -176,7 +176,7 @@ final class AccessChangeTest {
                 .isTrue();
         assertThat(refusal(() -> who(token))).isEqualTo(ErrorCode.UNAUTHENTICATED);
         assertThat(refusal(() -> login("dan"))).isEqualTo(ErrorCode.UNAUTHENTICATED);
-        var unused = admin().alterUser(change.setDisabled(false).build());
+        var _ = admin().alterUser(change.setDisabled(false).build());
         assertThat(who(token)).isEqualTo("dan");
     }
 
@@ -189,16 +189,16 @@ final class AccessChangeTest {
         ManagedChannel channel = secured.channel(secured.certificates.user("app", Instant.now()));
         try {
             AccessServiceBlockingStub app = AccessServiceGrpc.newBlockingStub(channel);
-            var unused = admin().createUser(user);
+            var _ = admin().createUser(user);
             assertThat(app.whoAmI(WhoAmIRequest.getDefaultInstance()).getUser()).isEqualTo("app");
             assertThat(audited("\"user\":\"app\"")).singleElement().asString().contains("LOGIN", "certificate");
-            var unusedRevoked = admin().alterUser(AlterUserRequest.newBuilder()
+            var _ = admin().alterUser(AlterUserRequest.newBuilder()
                     .setName("app")
                     .setCertificatesSinceMillis(Instant.now().toEpochMilli())
                     .build());
-            var unusedDeleted = admin().deleteUser(
+            var _ = admin().deleteUser(
                             DeleteUserRequest.newBuilder().setName("app").build());
-            var unusedAgain = admin().createUser(user);
+            var _ = admin().createUser(user);
             assertThat(refusal(() -> app.whoAmI(WhoAmIRequest.getDefaultInstance())))
                     .isEqualTo(ErrorCode.UNAUTHENTICATED);
         } finally {
@@ -207,7 +207,7 @@ final class AccessChangeTest {
     }
 
     private static void deny(String subject, String group, String address) throws Exception {
-        var unused = admin().changeRules(ChangeRulesRequest.newBuilder()
+        var _ = admin().changeRules(ChangeRulesRequest.newBuilder()
                 .addAdd(AccessRule.newBuilder()
                         .setDeny(true)
                         .setSubject(subject)
@@ -256,8 +256,8 @@ final class AccessChangeTest {
 
     @Test
     void theAuditLogShowsWhoBecameAnAdministratorButNoPassword() throws Exception {
-        var unused = session("kim");
-        var unusedChange = admin().alterUser(AlterUserRequest.newBuilder()
+        var _ = session("kim");
+        var _ = admin().alterUser(AlterUserRequest.newBuilder()
                 .setName("kim")
                 .setAdministrator(true)
                 .setPassword("the secret of kim")
@@ -288,7 +288,7 @@ final class AccessChangeTest {
     void theManagerOfANamespaceDoesNotLearnWhichUsersExist() throws Exception {
         AccessServiceBlockingStub manager = secured.access(secured.user("max"));
         secured.allow("max", AccessOperation.ACCESS_ALL, AccessResourceKind.ACCESS_NAMESPACE, "default");
-        var unused = secured.user("ned");
+        var _ = secured.user("ned");
         ExplainAccessRequest.Builder question = ExplainAccessRequest.newBuilder()
                 .setOperation(AccessOperation.ACCESS_READ)
                 .setKind(AccessResourceKind.ACCESS_TOPIC)

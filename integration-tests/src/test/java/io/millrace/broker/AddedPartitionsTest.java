@@ -54,7 +54,7 @@ final class AddedPartitionsTest {
     }
 
     private void growTo(String topic, int count) {
-        var unused = cluster.broker(1)
+        var _ = cluster.broker(1)
                 .admin()
                 .addPartitions(AddPartitionsRequest.newBuilder()
                         .setName(topic)
@@ -148,7 +148,7 @@ final class AddedPartitionsTest {
     @CsvSource({"RANGES, true", "MODULO, true", "RANGES, false"})
     void aRetryOfPublishIsStoredOnce(Placement placement, boolean hasKeys) {
         String topic = "growing-" + placement + "-" + hasKeys;
-        var unused = cluster.broker(1)
+        var _ = cluster.broker(1)
                 .admin()
                 .createTopic(CreateTopicRequest.newBuilder()
                         .setName(topic)

@@ -80,7 +80,7 @@ final class BoundWorkerMoveTest {
                             .setTopic("t")
                             .setSettings(QueueSettings.newBuilder().setLeaseMillis(12_000))
                             .build());
-            var unused = cluster.broker(preferred)
+            var _ = cluster.broker(preferred)
                     .produce()
                     .publish(PublishRequest.newBuilder()
                             .setTopic("t")

@@ -158,7 +158,7 @@ final class BrokerRevocationTest {
                         .pollInterval(Duration.ofMillis(500))
                         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
                         .until(() -> {
-                            var unused = administrator(channel).changeBroker(revocation(next));
+                            var _ = administrator(channel).changeBroker(revocation(next));
                             return true;
                         });
                 long revoked = System.nanoTime();
@@ -203,7 +203,7 @@ final class BrokerRevocationTest {
             for (int port : List.of(first.clusterPort(), first.raftPort(), first.payloadPort())) {
                 assertThatThrownBy(() -> {
                             try (SSLSocket socket = connect(user, port)) {
-                                var unused = socket.getInputStream().read();
+                                var _ = socket.getInputStream().read();
                             }
                         })
                         .as("a user's certificate at port %d", port)

@@ -67,7 +67,7 @@ final class CertificateLoginTest {
     }
 
     private static void create(String name, LoginMethod method) throws Exception {
-        var unused = secured.access(secured.adminToken())
+        var _ = secured.access(secured.adminToken())
                 .createUser(CreateUserRequest.newBuilder()
                         .setName(name)
                         .setMethod(method)
@@ -132,8 +132,8 @@ final class CertificateLoginTest {
         Identity next = secured.certificates.user("sales", Instant.now().plusSeconds(2));
         ManagedChannel channel = secured.channel(old);
         try (TestCall<FetchRequest, FetchResponse> stream = new TestCall<>(FetchServiceGrpc.newStub(channel)::fetch)) {
-            var unused = stream.send(FetchRequest.getDefaultInstance());
-            var unusedUser = secured.access(secured.adminToken())
+            var _ = stream.send(FetchRequest.getDefaultInstance());
+            var _ = secured.access(secured.adminToken())
                     .alterUser(AlterUserRequest.newBuilder()
                             .setName("sales")
                             .setCertificatesSinceMillis(next.certificate()

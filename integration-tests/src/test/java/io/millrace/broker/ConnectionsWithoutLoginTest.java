@@ -68,7 +68,7 @@ final class ConnectionsWithoutLoginTest {
 
     @Test
     void silentConnectionsDisplaceEachOtherButNoClientWithALogin() throws IOException {
-        var unused = secured.access(secured.adminToken()).whoAmI(WhoAmIRequest.getDefaultInstance());
+        var _ = secured.access(secured.adminToken()).whoAmI(WhoAmIRequest.getDefaultInstance());
         for (int i = 0; i < 3; i++) {
             connect(secured.broker.broker.grpcPort());
             connect(secured.broker.broker.httpPort());
@@ -86,7 +86,7 @@ final class ConnectionsWithoutLoginTest {
         var watch = HealthGrpc.newBlockingStub(secured.channel)
                 .withDeadlineAfter(30, TimeUnit.SECONDS)
                 .watch(HealthCheckRequest.getDefaultInstance());
-        var unused = watch.next();
+        var _ = watch.next();
 
         connect(secured.broker.broker.grpcPort());
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 @FullStage
 final class DeadLetterRightsTest {
     private static void alter(QueueServiceBlockingStub as, QueueSettings.Builder settings) {
-        var unused = as.alterQueue(AlterQueueRequest.newBuilder()
+        var _ = as.alterQueue(AlterQueueRequest.newBuilder()
                 .setQueue("payments")
                 .setSettings(settings)
                 .build());
@@ -35,7 +35,7 @@ final class DeadLetterRightsTest {
             QueueServiceBlockingStub queues = QueueServiceGrpc.newBlockingStub(broker.channel);
             QueueServiceBlockingStub admin = SecuredBroker.with(broker.adminToken(), queues);
             for (String name : List.of("payments", "copies")) {
-                var unused = admin.createQueue(CreateQueueRequest.newBuilder()
+                var _ = admin.createQueue(CreateQueueRequest.newBuilder()
                         .setQueue(name)
                         .setCreateTopic(true)
                         .build());

@@ -80,7 +80,7 @@ final class DelayedMetadataTest {
                         }
                     },
                     () -> {
-                        var unused = client.queues().create("jobs", "jobs", true, QueueSettings.DEFAULT);
+                        var _ = client.queues().create("jobs", "jobs", true, QueueSettings.DEFAULT);
                         assertThat(QueueServiceGrpc.newBlockingStub(late.forwardingChannel())
                                         .describeQueue(DescribeQueueRequest.newBuilder()
                                                 .setQueue("jobs")
@@ -160,7 +160,7 @@ final class DelayedMetadataTest {
     }
 
     private static void createUser(MillraceClient client, String name) {
-        var unused = client.access().createUser(name, PASSWORD, List.of(), true);
+        var _ = client.access().createUser(name, PASSWORD, List.of(), true);
     }
 
     private static MillraceClient administrator(TestCluster cluster, int broker) {

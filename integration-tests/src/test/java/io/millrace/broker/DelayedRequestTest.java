@@ -58,7 +58,7 @@ final class DelayedRequestTest {
         String id = Objects.requireNonNull(TokenText.parse(token)).id();
         await().atMost(PATIENCE)
                 .until(() -> Files.readString(directory.resolve("audit.log")).contains("token " + id));
-        var unused = secured.access(secured.adminToken())
+        var _ = secured.access(secured.adminToken())
                 .revokeToken(RevokeTokenRequest.newBuilder().setId(id).build());
     }
 

@@ -96,7 +96,7 @@ final class DryRunsTest {
     @Test
     void aTrimNamesOnlyTheReadersThatLoseRecords() {
         String behind = group("-behind", Progress.at(3));
-        var unused = group("-ahead", Progress.at(8));
+        var _ = group("-ahead", Progress.at(8));
         client.queues().create(topic, topic, true, QueueSettings.DEFAULT);
 
         assertThat(client.admin().planTrimTopic(topic, Map.of(0, 8L)))
@@ -131,7 +131,7 @@ final class DryRunsTest {
     @Test
     void aResetCountsStoredRecordsAndAppliesTheGivenOffsets() {
         String group = group("-reader", Progress.of(9, List.of(3L), Map.of()));
-        var unused = client.admin().trimTopic(topic, Map.of(1, 4L));
+        var _ = client.admin().trimTopic(topic, Map.of(1, 4L));
         var request =
                 ResetGroupRequest.newBuilder().setGroup(group).setTopic(topic).putAllOffsets(Map.of(0, 4L, 1, 6L));
 

@@ -33,7 +33,7 @@ final class FlightRecordingTest {
             recording.start();
             try (TestBroker broker = TestBroker.start(directory.resolve("data"), "cluster.broker-id=" + BROKER)) {
                 broker.createTopic("letters", 1);
-                var unused = broker.produce()
+                var _ = broker.produce()
                         .publish(PublishRequest.newBuilder()
                                 .setTopic("letters")
                                 .addRecords(PublishRecord.newBuilder().setValue(ByteString.copyFromUtf8("a letter")))

@@ -45,7 +45,7 @@ class FullClusterTest {
     }
 
     private static void claim(String group) {
-        var unused = broker.positions()
+        var _ = broker.positions()
                 .claim(ClaimRequest.newBuilder()
                         .setGroup(group)
                         .setMemberId(ByteString.copyFrom(new byte[16]))
@@ -60,7 +60,7 @@ class FullClusterTest {
         ErrorDetail refusal = refusal(() -> broker.createTopic("more", 1));
         assertThat(refusal.getCode()).isEqualTo(ErrorCode.INVALID_REQUEST);
         assertThat(refusal.getMessage()).contains("limits.partitions", "21", "20");
-        var unused = broker.admin()
+        var _ = broker.admin()
                 .deleteTopic(DeleteTopicRequest.newBuilder().setName("many").build());
         assertThat(broker.createTopic("more", 1).getPartitionsCount()).isEqualTo(1);
     }
@@ -74,7 +74,7 @@ class FullClusterTest {
         assertThat(refusal.getCode()).isEqualTo(ErrorCode.INVALID_REQUEST);
         assertThat(refusal.getMessage()).contains("limits.groups", "3");
         claim("readers-0");
-        var unused = broker.groups()
+        var _ = broker.groups()
                 .deleteGroup(
                         DeleteGroupRequest.newBuilder().setGroup("readers-1").build());
         claim("readers-3");

@@ -253,7 +253,7 @@ class GroupMembershipTest {
     }
 
     private void delete(boolean force) {
-        var unused = broker.groups()
+        var _ = broker.groups()
                 .deleteGroup(DeleteGroupRequest.newBuilder()
                         .setGroup(GROUP)
                         .setForce(force)

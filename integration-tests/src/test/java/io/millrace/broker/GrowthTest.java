@@ -154,6 +154,6 @@ final class GrowthTest {
     }
 
     private static void change(MetadataReplica metadata, LayoutCommand.Builder command) {
-        var unused = metadata.change(MetadataEntry.newBuilder().setLayout(command));
+        var _ = metadata.change(MetadataEntry.newBuilder().setLayout(command));
     }
 }

@@ -96,9 +96,9 @@ final class IdentityLoginTest {
 
     @Test
     void rulesForRolesApply() throws Exception {
-        var unused = SecuredBroker.with(secured.adminToken(), AdminServiceGrpc.newBlockingStub(secured.channel))
+        var _ = SecuredBroker.with(secured.adminToken(), AdminServiceGrpc.newBlockingStub(secured.channel))
                 .createTopic(CreateTopicRequest.newBuilder().setName("orders").build());
-        var unusedRules = secured.access(secured.adminToken())
+        var _ = secured.access(secured.adminToken())
                 .changeRules(ChangeRulesRequest.newBuilder()
                         .addAdd(AccessRule.newBuilder()
                                 .setSubject("role:sales")
@@ -134,7 +134,7 @@ final class IdentityLoginTest {
         String token = token("kim", Duration.ofSeconds(5));
         try (TestCall<FetchRequest, FetchResponse> stream = new TestCall<>(
                 FetchServiceGrpc.newStub(secured.channel).withCallCredentials(SecuredBroker.bearer(token))::fetch)) {
-            var unused = stream.send(FetchRequest.getDefaultInstance());
+            var _ = stream.send(FetchRequest.getDefaultInstance());
             assertThat(stream.failure()).isNotNull();
             System.out.println("identity provider: a stream ended "
                     + Duration.between(end, Instant.now()).toMillis() + " ms after its token");
@@ -148,7 +148,7 @@ final class IdentityLoginTest {
         var fetches = LoginRenewalTest.of("1", FetchServiceGrpc.newStub(secured.channel))
                 .withCallCredentials(SecuredBroker.bearer(token("lea", lifetime, "sales")));
         try (TestCall<FetchRequest, FetchResponse> stream = new TestCall<>(fetches::fetch)) {
-            var unused = stream.send(FetchRequest.getDefaultInstance());
+            var _ = stream.send(FetchRequest.getDefaultInstance());
 
             renew(token("lea", lifetime, "sales"));
             assertThat(stream.send(FetchRequest.getDefaultInstance())).isNotNull();
@@ -159,6 +159,6 @@ final class IdentityLoginTest {
     }
 
     private static void renew(String token) {
-        var unused = LoginRenewalTest.of("1", secured.access(token)).whoAmI(WhoAmIRequest.getDefaultInstance());
+        var _ = LoginRenewalTest.of("1", secured.access(token)).whoAmI(WhoAmIRequest.getDefaultInstance());
     }
 }

@@ -52,7 +52,7 @@ final class LargeQueueMessagesTest {
                         .putConfig("max.batch.bytes", "16000000")
                         .build())
                 .getTopic();
-        var unused = queues(broker)
+        var _ = queues(broker)
                 .createQueue(CreateQueueRequest.newBuilder()
                         .setQueue(name)
                         .setTopic(name)
@@ -64,7 +64,7 @@ final class LargeQueueMessagesTest {
     private static void publish(TestBroker broker, String topic, int count, int bytes) {
         PublishRecord.Builder record = PublishRecord.newBuilder().setValue(ByteString.copyFrom(new byte[bytes]));
         for (int i = 0; i < count; i++) {
-            var unused = broker.produce()
+            var _ = broker.produce()
                     .publish(PublishRequest.newBuilder()
                             .setTopic(topic)
                             .addRecords(record)

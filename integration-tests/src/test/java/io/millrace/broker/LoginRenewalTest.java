@@ -53,7 +53,7 @@ final class LoginRenewalTest {
         channel = Grpc.newChannelBuilder("localhost:" + broker.broker.grpcPort(), credentials)
                 .build();
         for (String user : List.of("ann", "bob")) {
-            var unused = access(SecuredBroker.adminToken(directory))
+            var _ = access(SecuredBroker.adminToken(directory))
                     .createUser(CreateUserRequest.newBuilder().setName(user).build());
         }
     }
@@ -107,7 +107,7 @@ final class LoginRenewalTest {
                 var ofAnother = stream("3", shortly);
                 var earlier = stream("4", token("ann", shorter))) {
             for (var each : List.of(renewed, forgotten, ofAnother, earlier)) {
-                var unused = each.send(FetchRequest.getDefaultInstance());
+                var _ = each.send(FetchRequest.getDefaultInstance());
             }
             renew("1", token("ann", Duration.ofHours(1)));
             renew("3", token("bob", Duration.ofHours(1)));

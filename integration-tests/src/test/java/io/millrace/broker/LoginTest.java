@@ -85,7 +85,7 @@ final class LoginTest {
     }
 
     private static void create(String name) throws Exception {
-        var unused = secured.access(secured.adminToken())
+        var _ = secured.access(secured.adminToken())
                 .createUser(CreateUserRequest.newBuilder()
                         .setName(name)
                         .setPassword(PASSWORD)
@@ -110,7 +110,7 @@ final class LoginTest {
                         .whoAmI(WhoAmIRequest.getDefaultInstance())
                         .getUser())
                 .isEqualTo("ann");
-        var unused = secured.access(token).logout(LogoutRequest.getDefaultInstance());
+        var _ = secured.access(token).logout(LogoutRequest.getDefaultInstance());
         assertThat(refusal(() -> secured.access(token).whoAmI(WhoAmIRequest.getDefaultInstance())))
                 .isEqualTo(ErrorCode.UNAUTHENTICATED);
     }
@@ -120,7 +120,7 @@ final class LoginTest {
     void anExpiredTokenDoesNotPreventTheNextLogin() throws Exception {
         create("eva");
         String token = login("eva", PASSWORD);
-        var unused = secured.access(token).logout(LogoutRequest.getDefaultInstance());
+        var _ = secured.access(token).logout(LogoutRequest.getDefaultInstance());
         assertThat(secured.access(token)
                         .login(LoginRequest.newBuilder()
                                 .setUser("eva")
@@ -142,7 +142,7 @@ final class LoginTest {
     void aNewPasswordEndsLogins() throws Exception {
         create("cat");
         String token = login("cat", PASSWORD);
-        var unused = secured.access(token)
+        var _ = secured.access(token)
                 .alterUser(AlterUserRequest.newBuilder()
                         .setName("cat")
                         .setCurrentPassword(PASSWORD)
@@ -162,7 +162,7 @@ final class LoginTest {
             assertThat(refusal(() -> login("kim", "wrong"))).isEqualTo(ErrorCode.UNAUTHENTICATED);
         }
         CompletableFuture<String> waiting = CompletableFuture.supplyAsync(() -> login("kim", PASSWORD));
-        var unused = secured.access(secured.adminToken())
+        var _ = secured.access(secured.adminToken())
                 .alterUser(AlterUserRequest.newBuilder()
                         .setName("kim")
                         .setPassword("another long password")
@@ -203,7 +203,7 @@ final class LoginTest {
 
     @Test
     void aMissingRightLooksAlikeInJsonForWhatExistsAndWhatDoesNot() throws Exception {
-        var unused = SecuredBroker.with(secured.adminToken(), AdminServiceGrpc.newBlockingStub(secured.channel))
+        var _ = SecuredBroker.with(secured.adminToken(), AdminServiceGrpc.newBlockingStub(secured.channel))
                 .createTopic(CreateTopicRequest.newBuilder().setName("hidden").build());
         String bearer = "Bearer " + secured.user("ned");
         String path = "/api/millrace.v1.AdminService/DescribeTopic";
@@ -226,7 +226,7 @@ final class LoginTest {
                 .listTokens(ListTokensRequest.getDefaultInstance())
                 .getTokens(0)
                 .getId();
-        var unused = secured.access(token)
+        var _ = secured.access(token)
                 .revokeToken(RevokeTokenRequest.newBuilder().setId(id).build());
         assertThat(refusal(() -> secured.access(token).listTokens(ListTokensRequest.getDefaultInstance())))
                 .isEqualTo(ErrorCode.UNAUTHENTICATED);
@@ -238,12 +238,12 @@ final class LoginTest {
         String token = secured.user("hal");
         var stub = FetchServiceGrpc.newStub(secured.channel).withCallCredentials(SecuredBroker.bearer(token));
         try (TestCall<FetchRequest, FetchResponse> call = new TestCall<>(stub::fetch)) {
-            var unusedAnswer = call.send(FetchRequest.getDefaultInstance());
+            var _ = call.send(FetchRequest.getDefaultInstance());
             String id = secured.access(token)
                     .listTokens(ListTokensRequest.getDefaultInstance())
                     .getTokens(0)
                     .getId();
-            var unused = secured.access(secured.adminToken())
+            var _ = secured.access(secured.adminToken())
                     .revokeToken(RevokeTokenRequest.newBuilder().setId(id).build());
             assertThat(call.failure()).isNotNull();
         }
@@ -318,7 +318,7 @@ final class LoginTest {
     void rulesDecideWhatAUserSees() throws Exception {
         var admin = SecuredBroker.with(secured.adminToken(), AdminServiceGrpc.newBlockingStub(secured.channel));
         for (String name : new String[] {"orders", "payments"}) {
-            var unused = admin.createTopic(
+            var _ = admin.createTopic(
                     CreateTopicRequest.newBuilder().setName(name).build());
         }
         var fay = SecuredBroker.with(secured.user("fay"), AdminServiceGrpc.newBlockingStub(secured.channel));

@@ -80,12 +80,12 @@ class MonitoringTest {
                 "tls.public-certificate=tls/broker.pem",
                 "tls.public-key=tls/broker.key");
         broker.createTopic("letters", 2);
-        var unusedStored = broker.produce()
+        var _ = broker.produce()
                 .publish(PublishRequest.newBuilder()
                         .setTopic("letters")
                         .addRecords(PublishRecord.newBuilder().setValue(ByteString.copyFromUtf8("a letter")))
                         .build());
-        var unusedClaim = broker.positions()
+        var _ = broker.positions()
                 .claim(ClaimRequest.newBuilder()
                         .setGroup("readers")
                         .setMemberId(ByteString.copyFrom(new byte[16]))
@@ -93,7 +93,7 @@ class MonitoringTest {
                         .addParts(ClaimPart.newBuilder().setTopic("letters").setPartition(0))
                         .addParts(ClaimPart.newBuilder().setTopic("letters").setPartition(1))
                         .build());
-        var unusedQueue = QueueServiceGrpc.newBlockingStub(broker.channel())
+        var _ = QueueServiceGrpc.newBlockingStub(broker.channel())
                 .createQueue(CreateQueueRequest.newBuilder()
                         .setQueue("answers")
                         .setTopic("letters")
@@ -105,7 +105,7 @@ class MonitoringTest {
                 .changeQuotas(
                         Map.of(QuotaEntity.of(Namespace.DEFAULT).key(QuotaKind.PARTITIONS), OptionalLong.of(1_000)));
         broker.createTopic("drafts", 1);
-        var unusedIdle = QueueServiceGrpc.newBlockingStub(broker.channel())
+        var _ = QueueServiceGrpc.newBlockingStub(broker.channel())
                 .createQueue(CreateQueueRequest.newBuilder()
                         .setQueue("unanswered")
                         .setTopic("drafts")
@@ -229,7 +229,7 @@ class MonitoringTest {
     @Test
     void partitionsHaveTheirLagAndTopicsTheirBytes() {
         broker.createTopic("parcels", 2);
-        var unusedStored = broker.produce()
+        var _ = broker.produce()
                 .publish(PublishRequest.newBuilder()
                         .setTopic("parcels")
                         .addRecords(PublishRecord.newBuilder()

@@ -212,7 +212,7 @@ final class NativeTransactionTest {
                 () -> old.run(tx -> {
                     tx.send(record(in, "old"));
                     tx.flush();
-                    var unused = client.transactions(id);
+                    var _ = client.transactions(id);
                     publish("later");
                     awaitValues(in, "later");
                 }));
@@ -300,7 +300,7 @@ final class NativeTransactionTest {
 
         WriteTransactionRequest open =
                 committing.toBuilder().setProducer(next).setCommit(false).build();
-        var unused = stub().writeTransaction(open);
+        var _ = stub().writeTransaction(open);
         assertThatThrownBy(() -> stub().writeTransaction(open.toBuilder()
                         .addAcks(TransactionAck.getDefaultInstance())
                         .build()))
@@ -357,7 +357,7 @@ final class NativeTransactionTest {
     void aFencedWorkerStopsAndReturnsItsMessagesWithoutFailures() {
         client.queues().create(id, in, true, QueueSettings.DEFAULT.withMaxFailures(1));
         try (QueueWorker old = client.work(id).handleInTransaction(id, this::copyMessage)) {
-            var unused = client.transactions(id + "-0");
+            var _ = client.transactions(id + "-0");
             publish("a", "b", "c");
             refused(ErrorCode.PRODUCER_FENCED, () -> old.await(LONG));
         }
@@ -385,7 +385,7 @@ final class NativeTransactionTest {
             WriteTransactionRequest write = begin(id + "-" + message.attempt())
                     .addAcks(ack.toBuilder().setAttempt(message.attempt()))
                     .build();
-            var unused = stub().writeTransaction(write);
+            var _ = stub().writeTransaction(write);
             open.add(write);
             throw RetryAfterException.notYet("the transaction decides", Duration.ZERO);
         });

@@ -92,9 +92,9 @@ class PagedAnswersTest {
         for (int partition = 0; partition < 5; partition++) {
             claim.addPartsBuilder().setTopic("flights").setPartition(partition);
         }
-        var unusedClaim = broker.positions().claim(claim.build());
+        var _ = broker.positions().claim(claim.build());
         for (int partition : new int[] {1, 4, 4}) {
-            var unused = broker.produce()
+            var _ = broker.produce()
                     .publish(PublishRequest.newBuilder()
                             .setTopic("flights")
                             .addRecords(PublishRecord.newBuilder()

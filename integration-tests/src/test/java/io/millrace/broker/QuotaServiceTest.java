@@ -22,6 +22,7 @@ import io.millrace.v1.ProduceServiceGrpc;
 import io.millrace.v1.PublishRecord;
 import io.millrace.v1.PublishRequest;
 import io.millrace.v1.QuotaEntity;
+import io.millrace.v1.QuotaLimit;
 import io.millrace.v1.QuotaServiceGrpc;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -116,12 +117,12 @@ final class QuotaServiceTest {
         var valid = AlterQuotasRequest.newBuilder()
                 .setEntity(
                         QuotaEntity.newBuilder().setType(QuotaEntity.Type.USER).setName("eve"))
-                .addUnsetValue(1)
+                .addUnset(QuotaLimit.Kind.BYTES_IN)
                 .build();
         for (var request : List.of(
                 valid.toBuilder().clearEntity(),
-                valid.toBuilder().addUnsetValue(0),
-                valid.toBuilder().addUnsetValue(1),
+                valid.toBuilder().addUnset(QuotaLimit.Kind.KIND_UNSPECIFIED),
+                valid.toBuilder().addUnset(QuotaLimit.Kind.BYTES_IN),
                 valid.toBuilder().addUnsetValue(99))) {
             assertThatThrownBy(() -> stub.alterQuotas(request.build())).hasMessageContaining("INVALID_ARGUMENT");
         }

@@ -30,7 +30,7 @@ final class RecreatedTopicTest {
                     .toList();
             assertThat(epochs.get(0)).isGreaterThanOrEqualTo(highest);
             highest = epochs.get(epochs.size() - 1);
-            var unused = broker.admin()
+            var _ = broker.admin()
                     .deleteTopic(
                             DeleteTopicRequest.newBuilder().setName("again").build());
         }

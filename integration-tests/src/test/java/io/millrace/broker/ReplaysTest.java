@@ -106,7 +106,7 @@ final class ReplaysTest {
     /** Writes these numbers to the first two partitions in turn. Each is also its record's time in seconds. */
     private void write(int from, int to) {
         for (int i = from; i < to; i++) {
-            var unused = producer.send(record(i % 2, String.valueOf(i)).atTime(i * 1_000L));
+            var _ = producer.send(record(i % 2, String.valueOf(i)).atTime(i * 1_000L));
         }
         producer.flush();
     }

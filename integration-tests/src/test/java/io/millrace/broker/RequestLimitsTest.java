@@ -70,7 +70,7 @@ final class RequestLimitsTest {
     }
 
     private static void createTopic(TestBroker at, String topic) {
-        var unused = at.admin()
+        var _ = at.admin()
                 .createTopic(CreateTopicRequest.newBuilder()
                         .setName(topic)
                         .setPartitions(1)
@@ -186,7 +186,7 @@ final class RequestLimitsTest {
     @Test
     void stalledHttpReadersOccupyNoThreadsAndLargeRecordsStillArrive() throws Exception {
         for (int i = 0; i < 3; i++) {
-            var unused = broker.produce().publish(publish("backlog", 1, 3 * MIB));
+            var _ = broker.produce().publish(publish("backlog", 1, 3 * MIB));
         }
         String subscribe = "{\"topic\":\"backlog\",\"from\":{\"start\":true}}";
         List<Socket> stalled = new ArrayList<>();

@@ -46,7 +46,7 @@ final class RevokedStreamsTest {
     @BeforeAll
     static void start() throws Exception {
         secured = new SecuredBroker(directory);
-        var unused = SecuredBroker.with(secured.adminToken(), AdminServiceGrpc.newBlockingStub(secured.channel))
+        var _ = SecuredBroker.with(secured.adminToken(), AdminServiceGrpc.newBlockingStub(secured.channel))
                 .createTopic(CreateTopicRequest.newBuilder()
                         .setName("orders")
                         .setPartitions(2)
@@ -99,7 +99,7 @@ final class RevokedStreamsTest {
     }
 
     private static void removeRule(String user, AccessResourceKind kind, String name) throws IOException {
-        var unused = secured.access(secured.adminToken())
+        var _ = secured.access(secured.adminToken())
                 .changeRules(ChangeRulesRequest.newBuilder()
                         .addRemove(AccessRule.newBuilder()
                                 .setSubject("user:" + user)
@@ -116,7 +116,7 @@ final class RevokedStreamsTest {
         allow("eve", AccessResourceKind.ACCESS_GROUP, "of-eve");
         takesOver(token, "of-eve", () -> {
             String id = Objects.requireNonNull(TokenText.parse(token)).id();
-            var unused = secured.access(secured.adminToken())
+            var _ = secured.access(secured.adminToken())
                     .revokeToken(RevokeTokenRequest.newBuilder().setId(id).build());
         });
     }
@@ -152,7 +152,7 @@ final class RevokedStreamsTest {
     }
 
     private static void publish(String value) throws IOException {
-        var unused = SecuredBroker.with(secured.adminToken(), ProduceServiceGrpc.newBlockingStub(secured.channel))
+        var _ = SecuredBroker.with(secured.adminToken(), ProduceServiceGrpc.newBlockingStub(secured.channel))
                 .publish(PublishRequest.newBuilder()
                         .setTopic("orders")
                         .addRecords(PublishRecord.newBuilder().setValue(ByteString.copyFromUtf8(value)))
@@ -162,7 +162,7 @@ final class RevokedStreamsTest {
     /** The worker has credit, and sends nothing. */
     @Test
     void aWorkerGetsNothingWithoutItsRule() throws Exception {
-        var unused = SecuredBroker.with(secured.adminToken(), QueueServiceGrpc.newBlockingStub(secured.channel))
+        var _ = SecuredBroker.with(secured.adminToken(), QueueServiceGrpc.newBlockingStub(secured.channel))
                 .createQueue(CreateQueueRequest.newBuilder()
                         .setQueue("jobs")
                         .setTopic("orders")

@@ -196,20 +196,20 @@ final class RightsTest {
     static void start() throws Exception {
         secured = new SecuredBroker(directory);
         String admin = secured.adminToken();
-        var unused = SecuredBroker.with(admin, AdminServiceGrpc.newBlockingStub(secured.channel))
+        var _ = SecuredBroker.with(admin, AdminServiceGrpc.newBlockingStub(secured.channel))
                 .createTopic(CreateTopicRequest.newBuilder()
                         .setName("secret")
                         .setPartitions(1)
                         .build());
-        var unusedQueue = SecuredBroker.with(admin, QueueServiceGrpc.newBlockingStub(secured.channel))
+        var _ = SecuredBroker.with(admin, QueueServiceGrpc.newBlockingStub(secured.channel))
                 .createQueue(CreateQueueRequest.newBuilder()
                         .setQueue("secret")
                         .setTopic("secret")
                         .build());
-        var unusedNamespace = SecuredBroker.with(admin, NamespaceServiceGrpc.newBlockingStub(secured.channel))
+        var _ = SecuredBroker.with(admin, NamespaceServiceGrpc.newBlockingStub(secured.channel))
                 .createNamespace(
                         CreateNamespaceRequest.newBuilder().setName("secret").build());
-        var unusedSchema = SecuredBroker.with(admin, SchemaServiceGrpc.newBlockingStub(secured.channel))
+        var _ = SecuredBroker.with(admin, SchemaServiceGrpc.newBlockingStub(secured.channel))
                 .registerSchema(RegisterSchemaRequest.newBuilder()
                         .setSubject("secret-value")
                         .setSchema(SchemaSource.newBuilder().setType("JSON").setText("{}"))

@@ -84,7 +84,7 @@ final class SecuredClusterTest {
     }
 
     private static String token(AccessServiceGrpc.AccessServiceBlockingStub admin, String user, boolean isAdmin) {
-        var unused = admin.createUser(CreateUserRequest.newBuilder()
+        var _ = admin.createUser(CreateUserRequest.newBuilder()
                 .setName(user)
                 .setAdministrator(isAdmin)
                 .build());
@@ -187,7 +187,7 @@ final class SecuredClusterTest {
                 .withCallCredentials(SecuredBroker.bearer(file.getProperty("token")));
         String ann = token(local, "ann", true);
         String bob = token(local, "bob", false);
-        var unusedTopic = forwarded(ann, AdminServiceGrpc.newBlockingStub(channel))
+        var _ = forwarded(ann, AdminServiceGrpc.newBlockingStub(channel))
                 .createTopic(CreateTopicRequest.newBuilder()
                         .setName("orders")
                         .setPartitions(PARTITIONS)
@@ -206,7 +206,7 @@ final class SecuredClusterTest {
                         .getAnswersList())
                 .as("without a right, at every leader")
                 .allMatch(answer -> answer.getError().getCode() == ErrorCode.NOT_AUTHORIZED);
-        var unusedRule = local.changeRules(ChangeRulesRequest.newBuilder()
+        var _ = local.changeRules(ChangeRulesRequest.newBuilder()
                 .addAdd(AccessRule.newBuilder()
                         .setSubject("user:bob")
                         .setKind(AccessResourceKind.ACCESS_TOPIC)
@@ -238,22 +238,22 @@ final class SecuredClusterTest {
 
     /** Bob moves to a namespace with its own topic "orders". His calls name no namespace. */
     private static void checkNamespaces(ManagedChannel channel, String ann, String bob) {
-        var unusedNamespace = forwarded(ann, NamespaceServiceGrpc.newBlockingStub(channel))
+        var _ = forwarded(ann, NamespaceServiceGrpc.newBlockingStub(channel))
                 .createNamespace(
                         CreateNamespaceRequest.newBuilder().setName("acme").build());
         var access = forwarded(ann, AccessServiceGrpc.newBlockingStub(channel));
-        var unusedUser = access.alterUser(AlterUserRequest.newBuilder()
+        var _ = access.alterUser(AlterUserRequest.newBuilder()
                 .setName("bob")
                 .setNamespace("acme")
                 .build());
-        var unusedRule = access.changeRules(ChangeRulesRequest.newBuilder()
+        var _ = access.changeRules(ChangeRulesRequest.newBuilder()
                 .addAdd(AccessRule.newBuilder()
                         .setSubject("user:bob")
                         .setKind(AccessResourceKind.ACCESS_NAMESPACE)
                         .setName("acme")
                         .setOperation(AccessOperation.ACCESS_ALL))
                 .build());
-        var unusedTopic = forwarded(bob, AdminServiceGrpc.newBlockingStub(channel))
+        var _ = forwarded(bob, AdminServiceGrpc.newBlockingStub(channel))
                 .createTopic(CreateTopicRequest.newBuilder()
                         .setName("orders")
                         .setPartitions(PARTITIONS)
@@ -281,7 +281,7 @@ final class SecuredClusterTest {
 
     /** Bob may read the topic, but not its queue. */
     private static void checkWorkers(ManagedChannel channel, String ann, String bob) {
-        var unused = forwarded(ann, QueueServiceGrpc.newBlockingStub(channel))
+        var _ = forwarded(ann, QueueServiceGrpc.newBlockingStub(channel))
                 .createQueue(CreateQueueRequest.newBuilder()
                         .setQueue("jobs")
                         .setTopic("orders")
@@ -306,7 +306,7 @@ final class SecuredClusterTest {
     /** Broker 1 serves the partitions that it follows. Eve has no right to them, and Ann has a quota. */
     private static void checkFollower(TestCluster cluster, ManagedChannel channel, String ann, String eve) {
         var quotas = forwarded(ann, QuotaServiceGrpc.newBlockingStub(channel));
-        var unused = quotas.alterQuotas(AlterQuotasRequest.newBuilder()
+        var _ = quotas.alterQuotas(AlterQuotasRequest.newBuilder()
                 .setEntity(
                         QuotaEntity.newBuilder().setType(QuotaEntity.Type.USER).setName("ann"))
                 .addSet(QuotaLimit.newBuilder()

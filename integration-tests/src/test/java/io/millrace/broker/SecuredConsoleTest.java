@@ -38,13 +38,13 @@ final class SecuredConsoleTest {
     static void start() throws Exception {
         secured = new SecuredBroker(directory);
         for (String user : List.of("ann", "bob")) {
-            var unused = secured.access(secured.adminToken())
+            var _ = secured.access(secured.adminToken())
                     .createUser(CreateUserRequest.newBuilder()
                             .setName(user)
                             .setPassword(PASSWORD)
                             .build());
         }
-        var unused = SecuredBroker.with(secured.adminToken(), AdminServiceGrpc.newBlockingStub(secured.channel))
+        var _ = SecuredBroker.with(secured.adminToken(), AdminServiceGrpc.newBlockingStub(secured.channel))
                 .createTopic(CreateTopicRequest.newBuilder().setName("letters").build());
     }
 

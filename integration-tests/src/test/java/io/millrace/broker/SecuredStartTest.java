@@ -42,7 +42,7 @@ final class SecuredStartTest {
     Path directory;
 
     private static void list(TestBroker broker) {
-        var unused = broker.admin().listTopics(ListTopicsRequest.getDefaultInstance());
+        var _ = broker.admin().listTopics(ListTopicsRequest.getDefaultInstance());
     }
 
     /** A client that stalls misses the reason, because the broker closes the connection after half a second. */
@@ -71,7 +71,7 @@ final class SecuredStartTest {
                 .overrideAuthority("millrace")
                 .build();
         try {
-            var unused = AdminServiceGrpc.newBlockingStub(channel)
+            var _ = AdminServiceGrpc.newBlockingStub(channel)
                     .withCallCredentials(SecuredBroker.bearer(adminToken()))
                     .withDeadlineAfter(20, TimeUnit.SECONDS)
                     .listTopics(ListTopicsRequest.getDefaultInstance());

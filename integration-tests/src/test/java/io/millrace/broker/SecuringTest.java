@@ -106,11 +106,11 @@ final class SecuringTest {
         ManagedChannel channel = channel(broker);
         try {
             var local = SecuredBroker.with(file.getProperty("token"), AccessServiceGrpc.newBlockingStub(channel));
-            var unused = local.createUser(CreateUserRequest.newBuilder()
+            var _ = local.createUser(CreateUserRequest.newBuilder()
                     .setName("ann")
                     .setAdministrator(true)
                     .build());
-            var unusedUser = local.createUser(
+            var _ = local.createUser(
                     CreateUserRequest.newBuilder().setName("eve").build());
             String eve = local.createToken(
                             CreateTokenRequest.newBuilder().setUser("eve").build())

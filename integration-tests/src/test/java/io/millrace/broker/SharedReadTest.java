@@ -69,7 +69,7 @@ final class SharedReadTest {
         client.admin().createTopic(NewTopic.of(name, partitions));
         try (Producer producer = client.newProducer()) {
             for (int i = 0; i < records; i++) {
-                var unused = producer.send(ProducerRecord.of(name, new byte[] {(byte) (i % 3)}, new byte[1])
+                var _ = producer.send(ProducerRecord.of(name, new byte[] {(byte) (i % 3)}, new byte[1])
                         .toPartition(i % partitions));
             }
         }

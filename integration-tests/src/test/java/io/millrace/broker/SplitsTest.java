@@ -101,7 +101,7 @@ final class SplitsTest {
     private void write(int from, int to) {
         try (Producer producer = client.newProducer()) {
             IntStream.range(from, to).forEach(number -> {
-                var unused = producer.send(record(number));
+                var _ = producer.send(record(number));
             });
         }
     }
@@ -255,7 +255,7 @@ final class SplitsTest {
                     producer.flush();
                     client.admin().addPartitions(topic, number / 250);
                 }
-                var unused = producer.send(record(number).atTime(number));
+                var _ = producer.send(record(number).atTime(number));
             }
         }
         List<Integer> numbers = new ArrayList<>();

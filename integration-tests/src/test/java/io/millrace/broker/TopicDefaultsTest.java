@@ -65,7 +65,7 @@ final class TopicDefaultsTest {
 
     @Test
     void aTopicThatIsCreatedWithItsQueueHasTheDefaultPlacement() {
-        var unused = QueueServiceGrpc.newBlockingStub(broker.channel())
+        var _ = QueueServiceGrpc.newBlockingStub(broker.channel())
                 .createQueue(CreateQueueRequest.newBuilder()
                         .setQueue("jobs")
                         .setCreateTopic(true)
@@ -82,7 +82,7 @@ final class TopicDefaultsTest {
 
     @Test
     void aKeyHasThePartitionThatKafkasProducerChooses() {
-        var unused = broker.createTopic("six", 6);
+        var _ = broker.createTopic("six", 6);
         PublishRequest.Builder request = PublishRequest.newBuilder().setTopic("six");
         IntStream.range(0, 60).forEach(i -> request.addRecordsBuilder().setKey(ByteString.copyFromUtf8("key " + i)));
 

@@ -46,7 +46,7 @@ final class UnreadyCallsTest {
     @Test
     void countsClientsWithoutTlsWithoutALoginAndWithoutARule() throws Exception {
         try (TestBroker broker = TestBroker.start(directory, "security=brokers")) {
-            var unused = broker.admin().listTopics(ListTopicsRequest.getDefaultInstance());
+            var _ = broker.admin().listTopics(ListTopicsRequest.getDefaultInstance());
             ManagedChannel channel = Grpc.newChannelBuilder(
                             "localhost:" + broker.broker.grpcPort(),
                             TlsChannelCredentials.newBuilder()
@@ -62,13 +62,12 @@ final class UnreadyCallsTest {
                 }
                 AccessServiceBlockingStub admin =
                         SecuredBroker.with(file.getProperty("token"), AccessServiceGrpc.newBlockingStub(channel));
-                var unusedUser = admin.createUser(
+                var _ = admin.createUser(
                         CreateUserRequest.newBuilder().setName("eve").build());
                 String eve = admin.createToken(
                                 CreateTokenRequest.newBuilder().setUser("eve").build())
                         .getText();
-                var unusedList =
-                        AdminServiceGrpc.newBlockingStub(channel).listTopics(ListTopicsRequest.getDefaultInstance());
+                var _ = AdminServiceGrpc.newBlockingStub(channel).listTopics(ListTopicsRequest.getDefaultInstance());
                 assertThatThrownBy(() -> SecuredBroker.with(eve, AdminServiceGrpc.newBlockingStub(channel))
                                 .deleteTopic(DeleteTopicRequest.newBuilder()
                                         .setName("orders")

@@ -55,7 +55,7 @@ final class WorkerOptionsTest {
         for (int i = 0; i < count; i++) {
             records.addRecords(PublishRecord.newBuilder().setValue(ByteString.copyFromUtf8("task")));
         }
-        var unused = broker.produce().publish(records.build());
+        var _ = broker.produce().publish(records.build());
     }
 
     @AfterEach

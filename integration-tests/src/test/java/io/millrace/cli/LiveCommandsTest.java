@@ -113,7 +113,7 @@ class LiveCommandsTest {
         try (TestBroker broker = TestBroker.start(directory, "listen.port=" + port);
                 MillraceClient own = Millrace.connect(address);
                 Producer producer = own.newProducer()) {
-            var unused = broker.createTopic("t", 1);
+            var _ = broker.createTopic("t", 1);
             producer.send(ProducerRecord.of("t", null, "tea".getBytes(UTF_8))).join();
             exitCode = CompletableFuture.supplyAsync(() -> Main.run(fake.plain(), consume));
             await().until(() -> fake.out().contains("tea"));

@@ -169,7 +169,7 @@ class BoundedMemoryIT {
                 client.admin().createTopic(NewTopic.of(REPLAYED, REPLAYED_PARTITIONS));
                 try (Producer producer = client.newProducer()) {
                     for (int i = 0; i < REPLAYED_RECORDS; i++) {
-                        var unused = producer.send(ProducerRecord.of(REPLAYED, new byte[1_000]));
+                        var _ = producer.send(ProducerRecord.of(REPLAYED, new byte[1_000]));
                     }
                 }
             }

@@ -107,7 +107,7 @@ final class ClientsIT {
     private static void publish(Producer producer, int first) {
         for (int number = first; number < first + MESSAGES; number++) {
             byte[] text = Integer.toString(number).getBytes(UTF_8);
-            var unused = producer.send(ProducerRecord.of("orders", text, text));
+            var _ = producer.send(ProducerRecord.of("orders", text, text));
         }
         producer.flush();
     }

@@ -103,7 +103,7 @@ final class CommandInputTest {
                 assertThat(run(broker, 1, command + wide)).contains(wide + " has zero bytes", "Save it as UTF-8");
             }
 
-            var unused = secured.access().createUser("old", MARKED, List.of(), false);
+            var _ = secured.access().createUser("old", MARKED, List.of(), false);
             assertThat(run(broker, 0, "login -u old --password-file " + marked)).contains("byte order mark");
             run(broker, 0, "token create --current-password-file " + marked);
             run(broker, 0, "user password old --current-password-file " + marked + " --password-file " + marked);

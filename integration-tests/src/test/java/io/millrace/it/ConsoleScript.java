@@ -88,7 +88,7 @@ public final class ConsoleScript {
     /** @param requests handles a printed line, and returns whether the script waits for a response */
     String run(Predicate<String> requests) throws Exception {
         Process browser = script.start();
-        var unused = browser.onExit()
+        var _ = browser.onExit()
                 .completeOnTimeout(browser, 10, TimeUnit.MINUTES)
                 .thenAccept(ConsoleScript::destroy);
         StringBuilder printed = new StringBuilder();

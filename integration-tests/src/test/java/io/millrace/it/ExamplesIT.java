@@ -95,7 +95,7 @@ final class ExamplesIT {
         client.admin().createTopic(NewTopic.of("flights", PARTITIONS));
         try (Producer producer = client.newProducer()) {
             for (int event = 0; event < EVENTS; event++) {
-                var unused = producer.send(
+                var _ = producer.send(
                         ProducerRecord.of("flights", bytes(event), bytes(flights.get(event % flights.size()))));
             }
         }
@@ -244,7 +244,7 @@ final class ExamplesIT {
 
         void send() {
             for (int i = 0; i < 5 * PARTITIONS; i++, sent++) {
-                var unused = producer.send(ProducerRecord.of("jobs", bytes(sent), bytes("job-" + sent))
+                var _ = producer.send(ProducerRecord.of("jobs", bytes(sent), bytes("job-" + sent))
                         .toPartition(sent % PARTITIONS));
             }
             producer.flush();
@@ -297,7 +297,7 @@ final class ExamplesIT {
 
         /** Waits until all jobs are committed, and returns the members of each job that was processed twice. */
         Map<String, List<Integer>> repeated() {
-            var unused = awaitAll();
+            var _ = awaitAll();
             Map<String, List<Integer>> members = new LinkedHashMap<>();
             List<List<String>> jobs = byMember();
             for (int member = 0; member < jobs.size(); member++) {

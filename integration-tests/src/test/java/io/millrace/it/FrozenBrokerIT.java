@@ -256,7 +256,7 @@ class FrozenBrokerIT {
                 .setProducer(call(busy, TransactionServiceGrpc.getInitTransactionsMethod(), init)
                         .getProducer());
         write.addRecordsBuilder().setTopic(TOPIC).addRecords(record(0));
-        var unused = call(busy, TransactionServiceGrpc.getWriteTransactionMethod(), write.build());
+        var _ = call(busy, TransactionServiceGrpc.getWriteTransactionMethod(), write.build());
     }
 
     private static PublishRecord record(int partition) {

@@ -38,6 +38,7 @@ final class ReadmeIT {
     /** An example that runs until it is stopped must print the flights of the last day. */
     private static final String ENDLESS = "2001-01-13T";
 
+    @SuppressWarnings("InlineFormatString") // too long to read inside its method
     private static final String AROUND_JAVA = """
         import io.millrace.client.*;
         import io.millrace.client.json.JsonCodec;

@@ -57,7 +57,7 @@ class RevocationDuringCutIT {
                 String eve = createUser(operator, "eve");
                 try (MillraceClient client = connect(cluster, cut, eve);
                         Producer producer = client.newProducer()) {
-                    var unused = producer.send(record).join();
+                    var _ = producer.send(record).join();
                     Connection amqp = amqp(cluster, cut, "eve", eve);
 
                     cluster.network().cut(cut, leader);
@@ -105,7 +105,7 @@ class RevocationDuringCutIT {
 
     /** Returns the token of a new administrator. */
     private static String createUser(MillraceClient operator, String name) {
-        var unused = operator.access().createUser(name, null, List.of(), true);
+        var _ = operator.access().createUser(name, null, List.of(), true);
         return operator.access().createToken(name, "", Duration.ofDays(1)).token();
     }
 

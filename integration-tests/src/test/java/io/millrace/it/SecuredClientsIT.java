@@ -303,7 +303,7 @@ final class SecuredClientsIT {
 
     private static boolean isRefused(Subscription member) throws InterruptedException {
         try {
-            var unused = member.await(Duration.ZERO);
+            var _ = member.await(Duration.ZERO);
             return false;
         } catch (MillraceException e) {
             return e.code() == ErrorCode.UNAUTHENTICATED;
@@ -363,7 +363,7 @@ final class SecuredClientsIT {
     private static String answerOfProducer(Login login, String topic) {
         try (MillraceClient client = broker.connect(login);
                 Producer producer = client.newProducer()) {
-            var unused = producer.send(ProducerRecord.of(topic, new byte[1])).join();
+            var _ = producer.send(ProducerRecord.of(topic, new byte[1])).join();
             return "allowed";
         } catch (MillraceException | CompletionException e) {
             Throwable failure = e instanceof CompletionException ? e.getCause() : e;
@@ -375,7 +375,7 @@ final class SecuredClientsIT {
 
     private static String answerOfKafkaProducer(Login login, String topic) throws Exception {
         try (var producer = new KafkaProducer<>(kafkaSettings(login), new StringSerializer(), new StringSerializer())) {
-            var unused = producer.send(new org.apache.kafka.clients.producer.ProducerRecord<>(topic, "a record"))
+            var _ = producer.send(new org.apache.kafka.clients.producer.ProducerRecord<>(topic, "a record"))
                     .get();
             return "allowed";
         } catch (ExecutionException e) {
@@ -387,7 +387,7 @@ final class SecuredClientsIT {
 
     /** Creates a topic with the record "first" in each partition, and an exchange and a queue of the same name. */
     private String createTopic(String name) throws IOException {
-        var unused = broker.admin().admin().createTopic(NewTopic.of(name, PARTITIONS));
+        var _ = broker.admin().admin().createTopic(NewTopic.of(name, PARTITIONS));
         publish(name, "first");
         assertThat(answer(pika(broker.administrator(), "declare", name))).isEmpty();
         return name;
@@ -396,7 +396,7 @@ final class SecuredClientsIT {
     private static void publish(String topic, String value) {
         try (Producer producer = broker.admin().newProducer()) {
             for (int partition = 0; partition < PARTITIONS; partition++) {
-                var unused = producer.send(
+                var _ = producer.send(
                                 ProducerRecord.of(topic, value.getBytes(UTF_8)).toPartition(partition))
                         .join();
             }

@@ -185,7 +185,7 @@ class SilentCutIT {
                 arrivals.awaitAll(producer, System.nanoTime(), CLIENTS + 2, GIVEN_UP);
                 long begin = System.nanoTime();
                 cut(leader);
-                var unused = producer.send(now()); // it waits for the next leader
+                var _ = producer.send(now()); // it waits for the next leader
                 Duration elected = awaitAnotherLeader(leader, begin);
                 Map<String, Duration> gaps = arrivals.awaitAll(producer, begin, CLIENTS + 2, GIVEN_UP);
                 System.out.println("former leader cut off: another one after " + elected
@@ -274,7 +274,7 @@ class SilentCutIT {
                 throws InterruptedException {
             Map<String, Duration> came = new TreeMap<>();
             while (came.size() < count) {
-                var unused = producer.send(now());
+                var _ = producer.send(now());
                 TimeUnit.MILLISECONDS.sleep(20);
                 newest.forEach((who, times) -> {
                     if (times[0] - since > 0) {

@@ -117,7 +117,7 @@ class TlsIT {
                                     .forward(true)
                                     .build())) {
                         if (client.access().users().isEmpty()) {
-                            var unused = client.access().createUser("load", null, List.of(), true);
+                            var _ = client.access().createUser("load", null, List.of(), true);
                         }
                         token.set(client.access()
                                 .createToken("load", "test", Duration.ofDays(1))

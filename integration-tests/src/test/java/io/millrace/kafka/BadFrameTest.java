@@ -91,7 +91,7 @@ class BadFrameTest {
         try (TestBroker impatient = TestBroker.startWithKafka(other, "kafka.idle-time=4s");
                 Socket socket = new Socket(InetAddress.getLoopbackAddress(), impatient.kafkaPort())) {
             socket.setSoTimeout(20_000);
-            var unused = Requests.ask(socket, API_VERSIONS, (short) 0, versions);
+            var _ = Requests.ask(socket, API_VERSIONS, (short) 0, versions);
             assertThat(socket.getInputStream().read()).isEqualTo(-1);
         }
     }

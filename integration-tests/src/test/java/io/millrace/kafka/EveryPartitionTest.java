@@ -64,7 +64,7 @@ final class EveryPartitionTest {
     private void send(int perPartition) {
         try (Producer producer = client.newProducer()) {
             for (int i = 0; i < perPartition * PARTITIONS; i++) {
-                var unused = producer.send(ProducerRecord.of(name, new byte[1])
+                var _ = producer.send(ProducerRecord.of(name, new byte[1])
                         .toPartition(i % PARTITIONS)
                         .atTime(i));
             }
@@ -157,7 +157,7 @@ final class EveryPartitionTest {
     void aRewindRepeatsTheRecordsThatWereFinishedBehindAnUnfinishedOne() {
         TopicPartition first = new TopicPartition(name, 0);
         try (Producer producer = client.newProducer()) {
-            var unused = producer.send(ProducerRecord.of(name, new byte[1]).toPartition(0));
+            var _ = producer.send(ProducerRecord.of(name, new byte[1]).toPartition(0));
         }
         long epoch = Objects.requireNonNull(client.groups()
                         .claim(name, List.of(first), StartAt.start())

@@ -20,7 +20,7 @@ final class ExactlyOnceExample {
         producer.beginTransaction();
         for (ConsumerRecord<String, String> record : records) {
             String result = record.value().toUpperCase(Locale.ROOT);
-            var unused = producer.send(new ProducerRecord<>(output, record.key(), result));
+            var _ = producer.send(new ProducerRecord<>(output, record.key(), result));
         }
         producer.sendOffsetsToTransaction(records.nextOffsets(), consumer.groupMetadata());
         producer.commitTransaction();

@@ -169,7 +169,7 @@ final class FollowerReadsTest {
                 .returns(Errors.OFFSET_OUT_OF_RANGE, FollowerReadsTest::error)
                 .returns(1L, PartitionData::highWatermark));
         whileApplyIsBlocked(leader, () -> {
-            var unused = CompletableFuture.runAsync(this::appendRecord);
+            var _ = CompletableFuture.runAsync(this::appendRecord);
             await().atMost(PATIENCE).until(() -> hasRecords(fetch(follower, rack, 1)));
 
             assertThat(error(fetch(leader, rack, 2))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
@@ -193,7 +193,7 @@ final class FollowerReadsTest {
                 var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
             producer.initTransactions();
             producer.beginTransaction();
-            var unused = producer.send(new ProducerRecord<>(name, "aborted"));
+            var _ = producer.send(new ProducerRecord<>(name, "aborted"));
             producer.flush();
             assertThat(hasRecords(await().atMost(PATIENCE)
                             .until(() -> fetch(follower, rack, 1), data -> data.highWatermark() == 2)))

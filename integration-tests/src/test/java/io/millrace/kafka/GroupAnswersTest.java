@@ -61,7 +61,7 @@ class GroupAnswersTest {
         try (KafkaProducer<String, String> producer =
                 new KafkaProducer<>(broker.kafkaConfig(), new StringSerializer(), new StringSerializer())) {
             for (int i = 0; i < 30; i++) {
-                var unused = producer.send(new ProducerRecord<>(TOPIC, i % 3, null, "v"));
+                var _ = producer.send(new ProducerRecord<>(TOPIC, i % 3, null, "v"));
             }
         }
         kafka = new GroupConnection(broker);

@@ -39,7 +39,7 @@ class GroupAuditTest {
             // A member that is removed because its right has ended is refused, too.
             var rule = SecuredBroker.rule("eve", Access.Operation.READ, Access.Kind.GROUP, "ended");
             secured.access().addRules(List.of(rule));
-            var unused = kafka.join("ended", new byte[0]);
+            var _ = kafka.join("ended", new byte[0]);
             secured.access().removeRules(List.of(rule));
 
             await().atMost(Duration.ofSeconds(30))
@@ -59,6 +59,6 @@ class GroupAuditTest {
     }
 
     private static void ask(GroupConnection kafka, ApiKeys api, int version, String json) throws Exception {
-        var unused = kafka.ask(version, Requests.request(api.id, json));
+        var _ = kafka.ask(version, Requests.request(api.id, json));
     }
 }

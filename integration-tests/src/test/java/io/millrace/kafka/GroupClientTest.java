@@ -71,7 +71,7 @@ class GroupClientTest {
         try (KafkaProducer<String, String> producer =
                 new KafkaProducer<>(broker.kafkaConfig(), new StringSerializer(), new StringSerializer())) {
             for (int i = 0; i < records; i++) {
-                var unused = producer.send(new ProducerRecord<>(name, i % partitions, null, "v" + i));
+                var _ = producer.send(new ProducerRecord<>(name, i % partitions, null, "v" + i));
             }
         }
     }

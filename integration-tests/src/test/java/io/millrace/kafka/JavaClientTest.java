@@ -171,7 +171,7 @@ class JavaClientTest {
     void theMemoryOfResponsesIsReleased() throws Exception {
         try (KafkaProducer<String, String> producer = producer(Map.of())) {
             for (int i = 0; i < 50; i++) {
-                var unused = producer.send(new ProducerRecord<>("large", 0, null, "x".repeat(100_000)));
+                var _ = producer.send(new ProducerRecord<>("large", 0, null, "x".repeat(100_000)));
             }
         }
         assertThat(readAll("large")).hasSize(50);

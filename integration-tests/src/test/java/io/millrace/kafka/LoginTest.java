@@ -107,7 +107,7 @@ final class LoginTest {
 
     @Test
     void aPasswordMayBeginAsATokenDoes() throws Exception {
-        var unused = secured.access().createUser("liz", "mlr_is my password", List.of(), false);
+        var _ = secured.access().createUser("liz", "mlr_is my password", List.of(), false);
         assertThat(topics(secured.kafkaConfig("PLAIN", "liz", "mlr_is my password")))
                 .isEmpty();
         assertThatThrownBy(() -> secured.access().changePassword("liz", secured.token("liz")))
@@ -119,7 +119,7 @@ final class LoginTest {
         secured.user("dan", false);
         assertThat(topics(secured.kafkaConfig("PLAIN", "dan", SecuredBroker.PASSWORD)))
                 .isEmpty();
-        var unused = secured.access().setDisabled("dan", true);
+        var _ = secured.access().setDisabled("dan", true);
         for (String mechanism : List.of("PLAIN", "SCRAM-SHA-256")) {
             assertThat(refusal(secured.kafkaConfig(mechanism, "dan", SecuredBroker.PASSWORD)))
                     .contains("Authentication failed: invalid user name");

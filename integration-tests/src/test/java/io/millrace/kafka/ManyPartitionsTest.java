@@ -98,7 +98,7 @@ class ManyPartitionsTest {
         try (KafkaProducer<Integer, Integer> producer =
                 new KafkaProducer<>(broker.kafkaConfig(), new IntegerSerializer(), new IntegerSerializer())) {
             for (int partition = 0; partition < PARTITIONS; partition++) {
-                var unused = producer.send(new ProducerRecord<>(topic, partition, null, partition));
+                var _ = producer.send(new ProducerRecord<>(topic, partition, null, partition));
             }
         }
         Map<String, Object> config = new HashMap<>(broker.kafkaConfig());

@@ -93,7 +93,7 @@ class MirrorCopyTest {
 
     private static void send(String topic, String... keys) {
         for (String key : keys) {
-            var unused = producer.send(new ProducerRecord<>(topic, 0, key, "value"));
+            var _ = producer.send(new ProducerRecord<>(topic, 0, key, "value"));
         }
         producer.flush();
     }
@@ -144,11 +144,11 @@ class MirrorCopyTest {
         try (var writer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
             writer.initTransactions();
             writer.beginTransaction();
-            var unused = writer.send(new ProducerRecord<>("orders", 0, "a", "value"));
+            var _ = writer.send(new ProducerRecord<>("orders", 0, "a", "value"));
             writer.flush();
             writer.abortTransaction();
             writer.beginTransaction();
-            var unusedToo = writer.send(new ProducerRecord<>("orders", 0, "b", "value"));
+            var _ = writer.send(new ProducerRecord<>("orders", 0, "b", "value"));
             writer.commitTransaction();
         }
         awaitEnd("orders", 4);
@@ -277,7 +277,7 @@ class MirrorCopyTest {
         sourceClient.admin().createTopic(NewTopic.of("again", 1));
         try (var writer = new KafkaProducer<>(source.kafkaConfig(), new StringSerializer(), new StringSerializer())) {
             for (int i = 0; i < 2; i++) {
-                var unused = writer.send(new ProducerRecord<>("again", 0, "new", "value"));
+                var _ = writer.send(new ProducerRecord<>("again", 0, "new", "value"));
                 writer.flush();
             }
         }

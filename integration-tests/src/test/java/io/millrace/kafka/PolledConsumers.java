@@ -112,7 +112,7 @@ final class PolledConsumers implements AutoCloseable {
     void balanceAndRead() {
         pollUntil(() -> members.stream().allMatch(one -> one.assignment().size() == partitions / members.size()));
         for (int partition = 0; partition < partitions; partition++) {
-            var unused = producer.send(new ProducerRecord<>(name, partition, null, "v" + produced++));
+            var _ = producer.send(new ProducerRecord<>(name, partition, null, "v" + produced++));
         }
         pollUntil(() -> values.size() >= produced && members.stream().allMatch(PolledConsumers::commit));
         assertThat(values).hasSize(produced).doesNotHaveDuplicates();

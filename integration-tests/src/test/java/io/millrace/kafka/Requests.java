@@ -55,7 +55,7 @@ final class Requests {
                 .write(frame.putInt(bytes.remaining()).put(bytes).array());
         DataInputStream in = new DataInputStream(socket.getInputStream());
         ByteBufferAccessor answer = new ByteBufferAccessor(ByteBuffer.wrap(in.readNBytes(in.readInt())));
-        var unused = new ResponseHeaderData(answer, type.responseHeaderVersion(version));
+        var _ = new ResponseHeaderData(answer, type.responseHeaderVersion(version));
         ApiMessage response = type.newResponse();
         response.read(answer, version);
         return response;
@@ -71,7 +71,7 @@ final class Requests {
                     .orElseThrow(() -> new IllegalArgumentException(message.getClass() + " has no " + setter));
             Object value =
                     field.getValue().isNull() ? null : value(method.getGenericParameterTypes()[0], field.getValue());
-            var unused = method.invoke(message, value);
+            var _ = method.invoke(message, value);
         }
     }
 

@@ -127,7 +127,7 @@ final class ResetToStartTest {
     private static void send(TestBroker broker, String topic, int partitions) {
         try (var producer = new KafkaProducer<>(broker.kafkaConfig(), new StringSerializer(), new StringSerializer())) {
             for (int i = 0; i < 10 * partitions; i++) {
-                var unused = producer.send(new ProducerRecord<>(topic, i % partitions, "k", "v"));
+                var _ = producer.send(new ProducerRecord<>(topic, i % partitions, "k", "v"));
             }
         }
     }
@@ -145,7 +145,7 @@ final class ResetToStartTest {
         try {
             var request = ResetGroupRequest.newBuilder().setGroup(group).setTopic(topic);
             request.getPointBuilder().setStart(true);
-            var unused = GroupServiceGrpc.newBlockingStub(channel).resetGroup(request.build());
+            var _ = GroupServiceGrpc.newBlockingStub(channel).resetGroup(request.build());
         } finally {
             channel.shutdownNow();
         }

@@ -80,14 +80,14 @@ final class RevokedMemberTest {
             long begin = System.nanoTime();
             while (stays.assignment().size() != 1 || revoked.assignment().size() != 1) {
                 assertThat(System.nanoTime() - begin).isLessThan(TimeUnit.SECONDS.toNanos(60));
-                var unused = stays.poll(Duration.ofMillis(50));
-                var unusedToo = revoked.poll(Duration.ofMillis(50));
+                var _ = stays.poll(Duration.ofMillis(50));
+                var _ = revoked.poll(Duration.ofMillis(50));
             }
             revocation.run();
             long since = System.nanoTime();
             while (stays.assignment().size() != 2) {
                 assertThat(System.nanoTime() - since).isLessThan(TimeUnit.SECONDS.toNanos(30)); // 2 s if idle
-                var unused = stays.poll(Duration.ofMillis(50));
+                var _ = stays.poll(Duration.ofMillis(50));
             }
             System.out.println("revoked member of a Kafka group: its partition moved after "
                     + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - since) + " ms");

@@ -171,7 +171,7 @@ final class RightsTest {
     private static Socket connect(String user) throws Exception {
         Socket socket = new Socket(InetAddress.getLoopbackAddress(), secured.broker.kafkaPort());
         socket.setSoTimeout(30_000);
-        var unused = Requests.ask(socket, HANDSHAKE, (short) 1, Requests.request(HANDSHAKE, "{mechanism: 'PLAIN'}"));
+        var _ = Requests.ask(socket, HANDSHAKE, (short) 1, Requests.request(HANDSHAKE, "{mechanism: 'PLAIN'}"));
         String login = Base64.getEncoder()
                 .encodeToString(("\0" + user + "\0" + SecuredBroker.PASSWORD).getBytes(StandardCharsets.UTF_8));
         assertThat(Requests.ask(

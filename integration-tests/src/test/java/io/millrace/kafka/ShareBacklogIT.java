@@ -70,7 +70,7 @@ class ShareBacklogIT {
         Map<String, Object> config = Map.of("bootstrap.servers", server, "batch.size", 64 << 10, "linger.ms", 200);
         try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
             for (int i = 0; i < PARTITIONS * RECORDS; i++) {
-                var unused = producer.send(new ProducerRecord<>(topic, i / RECORDS, null, "job"));
+                var _ = producer.send(new ProducerRecord<>(topic, i / RECORDS, null, "job"));
             }
         }
     }

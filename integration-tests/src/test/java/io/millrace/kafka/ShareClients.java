@@ -80,7 +80,7 @@ final class ShareClients implements AutoCloseable {
                 var record = new ProducerRecord<>(name, i % partitions, "key", Integer.toString(i));
                 record.headers()
                         .add(ReservedHeaders.PRIORITY, (i % 3 == 2 ? "5" : "0").getBytes(StandardCharsets.UTF_8));
-                var unused = producer.send(record);
+                var _ = producer.send(record);
             }
         }
     }

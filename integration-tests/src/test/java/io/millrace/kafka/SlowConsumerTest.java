@@ -71,7 +71,7 @@ class SlowConsumerTest {
         try (KafkaProducer<byte[], byte[]> producer =
                 new KafkaProducer<>(broker.kafkaConfig(), new ByteArraySerializer(), new ByteArraySerializer())) {
             for (int i = 0; i < RECORDS; i++) {
-                var unused = producer.send(new ProducerRecord<>(TOPIC, 0, null, new byte[BYTES]));
+                var _ = producer.send(new ProducerRecord<>(TOPIC, 0, null, new byte[BYTES]));
             }
         }
     }

@@ -315,7 +315,7 @@ class TopicRequestsTest {
             String items = IntStream.range(0, count)
                     .mapToObj(number -> item.replace("NAME", "absent-" + number))
                     .collect(Collectors.joining(", "));
-            var unused = view.ask(Requests.request(api.id, "{" + field + ": [" + items + "]}"), 0, ApiMessage.class);
+            var _ = view.ask(Requests.request(api.id, "{" + field + ": [" + items + "]}"), 0, ApiMessage.class);
             assertThat(moved).hasValue(count == 1 ? 0 : 1);
         }
     }

@@ -91,6 +91,6 @@ record TransactionClients(Map<String, Object> config) {
                 .findAny()
                 .orElseThrow();
         var spec = new AbortTransactionSpec(partition, open.producerId(), (short) open.producerEpoch(), 0);
-        var unused = Futures.getUnchecked(admin.abortTransaction(spec).all());
+        var _ = Futures.getUnchecked(admin.abortTransaction(spec).all());
     }
 }

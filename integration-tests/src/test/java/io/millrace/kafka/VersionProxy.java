@@ -28,7 +28,7 @@ final class VersionProxy implements AutoCloseable {
     private volatile Map<ApiKeys, Integer> newest = Map.of();
 
     VersionProxy(int targetPort) throws IOException {
-        var unused = threads.submit(() -> {
+        var _ = threads.submit(() -> {
             while (true) {
                 Socket client = server.accept();
                 clients.add(client);

@@ -54,7 +54,7 @@ public final class SystemMessages {
 
     private static String localNoFile() {
         try (FileInputStream missing = new FileInputStream(MISSING_FILE)) {
-            int unused = missing.read();
+            int _ = missing.read();
             return NO_FILE;
         } catch (IOException e) {
             String text = lower(e.getMessage());

@@ -23,7 +23,7 @@ public record StoreSettings(String url, String endpoint, String region, String c
     public StoreSettings {
         url = normalizedUrl(url);
         if (url.startsWith(S3)) {
-            S3Settings unused = S3Settings.of(url, endpoint, region, credentials, options);
+            S3Settings _ = S3Settings.of(url, endpoint, region, credentials, options);
         }
     }
 

@@ -137,44 +137,40 @@ public final class Fields {
     }
 
     private static void writeValue(ByteBuf out, @Nullable Object value) {
-        if (value == null) {
-            out.writeByte('V');
-        } else if (value instanceof String text) {
-            out.writeByte('S');
-            writeLongString(out, text.getBytes(StandardCharsets.UTF_8));
-        } else if (value instanceof Boolean flag) {
-            out.writeByte('t').writeBoolean(flag);
-        } else if (value instanceof Integer number) {
-            out.writeByte('I').writeInt(number);
-        } else if (value instanceof Long number) {
-            out.writeByte('l').writeLong(number);
-        } else if (value instanceof byte[] bytes) {
-            out.writeByte('x');
-            writeLongString(out, bytes);
-        } else if (value instanceof Byte number) {
-            out.writeByte('b').writeByte(number);
-        } else if (value instanceof Short number) {
-            out.writeByte('s').writeShort(number);
-        } else if (value instanceof Float number) {
-            out.writeByte('f').writeFloat(number);
-        } else if (value instanceof Double number) {
-            out.writeByte('d').writeDouble(number);
-        } else if (value instanceof BigDecimal number) {
-            out.writeByte('D').writeByte(number.scale());
-            out.writeInt(number.unscaledValue().intValue());
-        } else if (value instanceof Instant time) {
-            out.writeByte('T').writeLong(time.getEpochSecond());
-        } else if (value instanceof List<?> values) {
-            out.writeByte('A');
-            int start = out.writerIndex();
-            out.writeInt(0);
-            values.forEach(each -> writeValue(out, each));
-            out.setInt(start, out.writerIndex() - start - Integer.BYTES);
-        } else if (value instanceof Map<?, ?> table) {
-            out.writeByte('F');
-            writeTable(out, named(table));
-        } else {
-            throw new MalformedFieldException("unsupported type of table value: " + value.getClass());
+        switch (value) {
+            case null -> out.writeByte('V');
+            case String text -> {
+                out.writeByte('S');
+                writeLongString(out, text.getBytes(StandardCharsets.UTF_8));
+            }
+            case Boolean flag -> out.writeByte('t').writeBoolean(flag);
+            case Integer number -> out.writeByte('I').writeInt(number);
+            case Long number -> out.writeByte('l').writeLong(number);
+            case byte[] bytes -> {
+                out.writeByte('x');
+                writeLongString(out, bytes);
+            }
+            case Byte number -> out.writeByte('b').writeByte(number);
+            case Short number -> out.writeByte('s').writeShort(number);
+            case Float number -> out.writeByte('f').writeFloat(number);
+            case Double number -> out.writeByte('d').writeDouble(number);
+            case BigDecimal number -> {
+                out.writeByte('D').writeByte(number.scale());
+                out.writeInt(number.unscaledValue().intValue());
+            }
+            case Instant time -> out.writeByte('T').writeLong(time.getEpochSecond());
+            case List<?> values -> {
+                out.writeByte('A');
+                int start = out.writerIndex();
+                out.writeInt(0);
+                values.forEach(each -> writeValue(out, each));
+                out.setInt(start, out.writerIndex() - start - Integer.BYTES);
+            }
+            case Map<?, ?> table -> {
+                out.writeByte('F');
+                writeTable(out, named(table));
+            }
+            default -> throw new MalformedFieldException("unsupported type of table value: " + value.getClass());
         }
     }
 }

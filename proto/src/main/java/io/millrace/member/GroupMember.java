@@ -222,7 +222,7 @@ public final class GroupMember implements PartitionOwnership.Coordinator {
     }
 
     private void schedule(Runnable task, long nanos) {
-        var unused = timers.schedule(() -> thread.execute(task), nanos, TimeUnit.NANOSECONDS);
+        var _ = timers.schedule(() -> thread.execute(task), nanos, TimeUnit.NANOSECONDS);
     }
 
     private void connect() {

@@ -301,7 +301,7 @@ public record ReplayPlanner(
         if (start.getNext() < end.getNext()) {
             if (to instanceof Bound.Marks && end.getNext() > log.getLogEnd()) {
                 // This fails, unless the first answer came from a former leader.
-                var unused = find(
+                var _ = find(
                         List.of(partition),
                         StartPoint.newBuilder().setOffset(end.getNext()).build());
             }

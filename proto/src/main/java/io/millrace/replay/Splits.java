@@ -88,7 +88,7 @@ public final class Splits {
     /** Returns the splits that a reader must pass before it begins a partition, the nearest first. */
     public List<Split> before(int partition) {
         List<Split> all = new ArrayList<>();
-        var unused = awaited(partition, all::add);
+        var _ = awaited(partition, all::add);
         return all;
     }
 

@@ -36,6 +36,7 @@ class MessageArraysTest {
     }
 
     @Test
+    @SuppressWarnings("ReferenceEquality") // compares identity on purpose
     void keepsNoMoreThanAPartOfTheHeap() {
         long most = Runtime.getRuntime().maxMemory() / 16;
         int length = (int) (most / 3);

@@ -66,7 +66,7 @@ final class HandlerResults {
         publisher.subscribe(new Flow.Subscriber<Object>() {
             @Override
             public void onSubscribe(Flow.Subscription subscription) {
-                var unused = end.whenComplete((done, failure) -> {
+                var _ = end.whenComplete((done, failure) -> {
                     if (end.isCancelled()) {
                         subscription.cancel();
                     }

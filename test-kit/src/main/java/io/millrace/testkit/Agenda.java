@@ -71,7 +71,7 @@ final class Agenda {
         try {
             long left = all.isEmpty() ? Long.MAX_VALUE : all.first().dueNanos() - nanos.getAsLong();
             if (left > 0) {
-                var unused = changed.await(left, TimeUnit.NANOSECONDS);
+                var _ = changed.await(left, TimeUnit.NANOSECONDS);
             }
         } finally {
             lock.unlock();

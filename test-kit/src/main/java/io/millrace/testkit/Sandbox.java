@@ -119,7 +119,7 @@ public final class Sandbox implements AutoCloseable {
 
     private static void ask(MillraceClient client) {
         try {
-            var unused = client.admin().listTopics();
+            var _ = client.admin().listTopics();
         } catch (MillraceException e) {
             LOG.debug("Test client failed to reach the broker", e);
         }

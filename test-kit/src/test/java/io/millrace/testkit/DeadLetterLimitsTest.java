@@ -51,7 +51,7 @@ class DeadLetterLimitsTest {
                     .maxBatchBytes(4 * LIMIT_BYTES)
                     .compression(value.length > LIMIT_BYTES ? Compression.GZIP : Compression.NONE)
                     .build())) {
-                var unused = producer.send(ProducerRecord.of(topic, new byte[1], value))
+                var _ = producer.send(ProducerRecord.of(topic, new byte[1], value))
                         .join();
             }
         }
@@ -59,7 +59,7 @@ class DeadLetterLimitsTest {
 
     private static List<ConsumerRecord> awaitLetters(MillraceClient client, String topic, int count) {
         List<ConsumerRecord> letters = new CopyOnWriteArrayList<>();
-        var unused = client.subscribe(topic).handle(letters::add);
+        var _ = client.subscribe(topic).handle(letters::add);
         await().atMost(SOON).until(() -> letters.size() == count);
         return letters;
     }
@@ -70,7 +70,7 @@ class DeadLetterLimitsTest {
         String dead = millrace.topic("dead");
         publish(client, topic);
 
-        var unused = client.subscribe(topic).deadLettersTo(dead).handle(record -> reject());
+        var _ = client.subscribe(topic).deadLettersTo(dead).handle(record -> reject());
 
         List<ConsumerRecord> letters = awaitLetters(client, dead, values.size());
         assertThat(letters).extracting(ConsumerRecord::value).containsExactlyElementsOf(values);
@@ -84,7 +84,7 @@ class DeadLetterLimitsTest {
         publish(client, topic);
         client.queues().create(topic, topic, true, Jobs.FAST.withDeadLetterTopic(dead));
 
-        var unused = client.work(topic).handle(message -> reject());
+        var _ = client.work(topic).handle(message -> reject());
 
         assertThat(awaitLetters(client, dead, values.size()))
                 .extracting(ConsumerRecord::value)
@@ -100,7 +100,7 @@ class DeadLetterLimitsTest {
                 .send(ProducerRecord.of(topic, new byte[1]).withMessageId("7").withPriority(2))
                 .join();
 
-        var unused = client.subscribe(topic).deadLettersTo(dead).handle(record -> reject());
+        var _ = client.subscribe(topic).deadLettersTo(dead).handle(record -> reject());
 
         assertThat(awaitLetters(client, dead, 1).get(0).headers())
                 .extracting(header -> header.key() + "=" + new String(Objects.requireNonNull(header.value()), UTF_8))

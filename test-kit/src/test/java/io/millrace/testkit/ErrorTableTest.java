@@ -70,7 +70,7 @@ class ErrorTableTest {
     private static Subscription member;
 
     /** @param about the resource */
-    private record Row(String what, ErrorCode code, String about, ThrowingCallable call) {
+    record Row(String what, ErrorCode code, String about, ThrowingCallable call) {
         @Override
         public String toString() {
             return what;

@@ -27,6 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
 @FullStage
 class JavaPageTest {
     private static final Pattern CLASS = Pattern.compile("^(?:public )?class (\\w+)", Pattern.MULTILINE);
+
+    @SuppressWarnings("InlineFormatString") // too long to read inside its method
     private static final String AROUND_A_PIECE = """
         import io.millrace.client.*;
         import io.millrace.client.json.JsonCodec;

@@ -69,7 +69,7 @@ final class PlainCalls implements AutoCloseable {
         Metadata headers = new Metadata();
         headers.put(Metadata.Key.of("millrace-protocol", Metadata.ASCII_STRING_MARSHALLER), "3");
         try {
-            var unused = AdminServiceGrpc.newBlockingStub(channel)
+            var _ = AdminServiceGrpc.newBlockingStub(channel)
                     .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
                     .listTopics(ListTopicsRequest.getDefaultInstance());
         } catch (StatusRuntimeException e) {

@@ -180,7 +180,7 @@ class PublishedRecordsTest {
         String dead = millrace.topic("dead", 1);
         plain.publish(request(record("millrace-message-id", "a")));
 
-        try (Subscription unused = client.subscribe(topic)
+        try (Subscription _ = client.subscribe(topic)
                 .group(millrace.name("billing"))
                 .deadLettersTo(dead)
                 .handle(record -> {
@@ -200,7 +200,7 @@ class PublishedRecordsTest {
                 ProducePart.newBuilder().setTopic(topic).setBatch(ByteString.copyFrom(batch.build(Compression.NONE))));
         AtomicInteger handled = new AtomicInteger();
 
-        try (QueueWorker unused = client.work(queue).handle(message -> handled.incrementAndGet())) {
+        try (QueueWorker _ = client.work(queue).handle(message -> handled.incrementAndGet())) {
             await().atMost(Jobs.SOON)
                     .until(() -> !client.queues().dead(queue, 1).isEmpty());
             assertThat(handled).hasValue(0);

@@ -129,7 +129,8 @@ class QueueOrdersTest {
 
             client.queues().rewind(queue, StartAt.start());
             client.queues().unpark(queue, key);
-            await().atMost(SOON).until(() -> seen.stream().filter(n -> n % 100 == 0).count() >= 26);
+            await().atMost(SOON)
+                    .until(() -> seen.stream().filter(n -> n % 100 == 0).count() >= 26);
         }
         assertThat(seen.stream().filter(n -> n % 100 == 0)).isSorted().doesNotHaveDuplicates();
     }

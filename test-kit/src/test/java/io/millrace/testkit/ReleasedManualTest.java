@@ -59,6 +59,7 @@ class ReleasedManualTest {
     private static final int FLIGHTS = 15_000;
 
     /** Provides the variables that the pages take for granted. The variable {@code System} hides that class. */
+    @SuppressWarnings("InlineFormatString") // too long to read inside its method
     private static final String AROUND_A_PIECE = """
         import io.millrace.client.*;
         import io.millrace.client.json.JsonCodec;
@@ -99,7 +100,7 @@ class ReleasedManualTest {
             client.admin().createTopic(NewTopic.of("flights", 1));
             for (int number = 0; number < FLIGHTS; number++) {
                 Instant time = Instant.parse("2001-01-01T00:00:00Z").plus(Duration.ofMinutes(number));
-                var unused = producer.send(record("flights", "flight " + number).atTime(time.toEpochMilli()));
+                var _ = producer.send(record("flights", "flight " + number).atTime(time.toEpochMilli()));
             }
         }
     }

@@ -40,7 +40,7 @@ class TestClockTest {
     }
 
     private static void after(Duration delay, ScheduledExecutorService timers, Runnable task) {
-        var unused = timers.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
+        var _ = timers.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
     }
 
     @Test
@@ -64,7 +64,7 @@ class TestClockTest {
     void leapsOverSignsOfLifeAndStopsForWhatWasSetLongAhead() {
         long begin = clock.nanos();
         AtomicInteger signs = new AtomicInteger();
-        var unused = one.scheduleWithFixedDelay(signs::incrementAndGet, 1, 1, TimeUnit.SECONDS);
+        var _ = one.scheduleWithFixedDelay(signs::incrementAndGet, 1, 1, TimeUnit.SECONDS);
         after(Duration.ofDays(10), other, () -> note("after ten days", begin));
         after(Duration.ofDays(1), other, () -> note("after a day", begin));
         clock.advance(Duration.ofDays(30));
@@ -110,7 +110,7 @@ class TestClockTest {
         long begin = slow.nanos();
         for (int i = 1; i <= 16; i++) {
             long due = TimeUnit.HOURS.toNanos(i);
-            var unused = timers.schedule(
+            var _ = timers.schedule(
                     () -> {
                         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(300));
                         late.add(TimeUnit.NANOSECONDS.toMinutes(slow.nanos() - begin - due));

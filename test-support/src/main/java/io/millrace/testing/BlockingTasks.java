@@ -110,7 +110,7 @@ public final class BlockingTasks implements AutoCloseable {
 
         void suspendUntil(CompletableFuture<?> future) {
             if (!isClosed) {
-                var unused = future.whenComplete((value, error) -> simulation.after(0, () -> {
+                var _ = future.whenComplete((value, error) -> simulation.after(0, () -> {
                     if (isAlive.getAsBoolean()) {
                         resume();
                     }

@@ -53,7 +53,8 @@ final class KafkaClient implements Client {
         try {
             await(admin.createTopics(List.of(created.configs(topic.settings()))).all());
         } catch (CompletionException e) {
-            // Kafka's client repeats a request whose answer it has missed, and then finds the topic that it has created.
+            // Kafka's client repeats a request whose answer it has missed, and then finds the topic that it has
+            // created.
             if (!(e.getCause() instanceof TopicExistsException)) {
                 throw e;
             }
@@ -61,7 +62,7 @@ final class KafkaClient implements Client {
         // A Kafka broker that is still creating a partition rejects the first batch. If it accepts a later one, it
         // rejects the retry as out of order until the delivery timeout. So the first batch is sent alone.
         for (int partition = 0; partition < topic.partitions(); partition++) {
-            var unused = producer.send(new ProducerRecord<>(topic.name(), partition, null, new byte[0]));
+            var _ = producer.send(new ProducerRecord<>(topic.name(), partition, null, new byte[0]));
         }
         producer.flush();
     }
@@ -84,7 +85,7 @@ final class KafkaClient implements Client {
     }
 
     void sendRecord(ProducerRecord<byte[], byte[]> record, Callback done) {
-        var unused = producer.send(record, done);
+        var _ = producer.send(record, done);
     }
 
     @Override
@@ -129,7 +130,7 @@ final class KafkaClient implements Client {
         return () -> {
             sender.beginTransaction();
             for (byte[] value : values) {
-                var unused = sender.send(new ProducerRecord<>(topic, value)); // the commit reports a failure
+                var _ = sender.send(new ProducerRecord<>(topic, value)); // the commit reports a failure
             }
             sender.commitTransaction();
         };

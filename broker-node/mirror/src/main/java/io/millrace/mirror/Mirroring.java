@@ -73,7 +73,7 @@ public record Mirroring(LinkServices services, SourceProbe probe) {
         LinkEntry link = wanted.withSourceClusterId(probe.clusterId(wanted));
         LinkDescription preview = new LinkPreview(services, link).describe(request.getDryRun());
         if (!request.getDryRun()) {
-            var unused = services.metadata().changeMirrors(MirrorCommands.putLink(link, null));
+            var _ = services.metadata().changeMirrors(MirrorCommands.putLink(link, null));
         }
         return preview;
     }
@@ -85,7 +85,7 @@ public record Mirroring(LinkServices services, SourceProbe probe) {
     }
 
     public LinkDescription describe(DescribeLinkRequest request) {
-        var unused = services.link(request.getName());
+        var _ = services.link(request.getName());
         return atController(DESCRIBE_TIMEOUT, leader -> leader.call(PeerServiceGrpc.getDescribeLinkMethod(), request));
     }
 
@@ -105,7 +105,7 @@ public record Mirroring(LinkServices services, SourceProbe probe) {
         if (!next.source().equals(before.source())) {
             requireSameCluster(next);
         }
-        var unused = services.metadata().changeMirrors(MirrorCommands.putLink(next, before));
+        var _ = services.metadata().changeMirrors(MirrorCommands.putLink(next, before));
         return LinkReport.info(next);
     }
 
@@ -121,13 +121,13 @@ public record Mirroring(LinkServices services, SourceProbe probe) {
 
     /** Deletes a link whose topics are all promoted. */
     public void delete(String name) {
-        var unused = services.metadata()
+        var _ = services.metadata()
                 .changeMirrors(MirrorCommands.removeLink(services.link(name).name()));
     }
 
     /** Makes one attempt to promote topics. */
     public PromoteTopicsResponse promote(PromoteTopicsRequest request) {
-        var unused = services.link(request.getLink());
+        var _ = services.link(request.getLink());
         return atController(PROMOTE_TIMEOUT, leader -> leader.call(PeerServiceGrpc.getPromoteTopicsMethod(), request));
     }
 

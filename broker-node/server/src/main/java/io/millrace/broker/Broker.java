@@ -126,7 +126,7 @@ public final class Broker implements RunningBroker {
         StartedParts parts = new StartedParts();
         try {
             Broker broker = new Broker(config, environment, parts, isEmbedded);
-            var unused = broker.refusal.thenAccept(broker::stopRefused);
+            var _ = broker.refusal.thenAccept(broker::stopRefused);
             return broker;
         } catch (RuntimeException e) {
             parts.close();

@@ -134,6 +134,6 @@ public final class TieredStorage {
     }
 
     private static void requireAdministrator(Caller caller) {
-        var unused = caller.administer(Operation.DESCRIBE, Resource.CLUSTER, false);
+        var _ = caller.administer(Operation.DESCRIBE, Resource.CLUSTER, false);
     }
 }

@@ -26,7 +26,7 @@ final class UserPasswordCommand extends ClientCommand {
     protected ExitCode run(MillraceClient client) throws IOException {
         Password proof = current.read(terminal, client.access().whoAmI());
         String changed = password.read(terminal, name, true).asNew();
-        var unused = proof.authenticate(terminal, text -> {
+        var _ = proof.authenticate(terminal, text -> {
             client.access().changePassword(name, changed, text);
             return true;
         });

@@ -132,7 +132,7 @@ abstract class ClusterChange extends ClientCommand {
                 printError("timed out after " + Durations.format(patience) + "; the moves continue in the background");
                 return ExitCode.UNAVAILABLE;
             }
-            var unused = new CountDownLatch(1).await(LOOK_MILLIS, TimeUnit.MILLISECONDS);
+            var _ = new CountDownLatch(1).await(LOOK_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 

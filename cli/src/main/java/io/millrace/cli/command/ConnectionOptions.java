@@ -145,7 +145,7 @@ public final class ConnectionOptions {
         }
         try {
             if (file != null) {
-                var unused = TextFiles.read(file); // the message of this method says more
+                var _ = TextFiles.read(file); // the message of this method says more
                 return builder -> builder.tokenFile(file);
             }
             TokenFile logins = TokenFile.of(terminal.environment());
@@ -174,7 +174,7 @@ public final class ConnectionOptions {
 
     /** Returns whether an option, a variable or the context names a login, which replaces that of 'millrace login'. */
     public boolean namesLogin(Terminal terminal) {
-        var unused = target(terminal);
+        var _ = target(terminal);
         return hasCertificate() || tokenFile(terminal) != null;
     }
 

@@ -31,11 +31,11 @@ final class ExchangeBindingsCommand extends ListingCommand {
 
     private List<BindingDefinition> bindings(MillraceClient client) {
         if (queue != null) {
-            var unused = client.amqpQueues().describe(queue); // fails if the queue does not exist
+            var _ = client.amqpQueues().describe(queue); // fails if the queue does not exist
             return client.exchanges().bindingsTo(queue);
         }
         if (source != null) {
-            var unused = client.exchanges().describe(source); // fails if the exchange does not exist
+            var _ = client.exchanges().describe(source); // fails if the exchange does not exist
             return client.exchanges().bindings(source);
         }
         return client.exchanges().bindings();

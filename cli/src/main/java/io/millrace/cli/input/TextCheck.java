@@ -43,7 +43,7 @@ public final class TextCheck {
             return true;
         }
         try {
-            var unused = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(buffer, start, length));
+            var _ = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(buffer, start, length));
             return true;
         } catch (CharacterCodingException e) {
             return false;

@@ -82,7 +82,7 @@ final class MirrorPromoteCommand extends PromotionCommand {
             }
             reasons.stream().filter(Predicate.not(shown::contains)).forEach(line -> printError("waiting: " + line));
             shown = reasons;
-            var unused = new CountDownLatch(1).await(RETRY_MILLIS, TimeUnit.MILLISECONDS);
+            var _ = new CountDownLatch(1).await(RETRY_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 

@@ -49,40 +49,38 @@ public final class RecordJson {
     }
 
     static void write(JsonGenerator json, @Nullable Object value) throws IOException {
-        if (value == null) {
-            json.writeNull();
-        } else if (value instanceof Record) {
-            json.writeStartObject();
-            for (RecordComponent component : value.getClass().getRecordComponents()) {
-                writeField(json, component.getName(), read(component, value), value instanceof Header);
+        switch (value) {
+            case null -> json.writeNull();
+            case Record _ -> {
+                json.writeStartObject();
+                for (RecordComponent component : value.getClass().getRecordComponents()) {
+                    writeField(json, component.getName(), read(component, value), value instanceof Header);
+                }
+                if (value instanceof QueueMessage message) {
+                    AmqpEnvelope.write(json, message.headers());
+                }
+                json.writeEndObject();
             }
-            if (value instanceof QueueMessage message) {
-                AmqpEnvelope.write(json, message.headers());
+            case Map<?, ?> map -> {
+                json.writeStartObject();
+                for (Map.Entry<?, ?> entry : map.entrySet()) {
+                    json.writeFieldName(String.valueOf(entry.getKey()));
+                    write(json, entry.getValue());
+                }
+                json.writeEndObject();
             }
-            json.writeEndObject();
-        } else if (value instanceof Map<?, ?> map) {
-            json.writeStartObject();
-            for (Map.Entry<?, ?> entry : map.entrySet()) {
-                json.writeFieldName(String.valueOf(entry.getKey()));
-                write(json, entry.getValue());
+            case Iterable<?> elements -> {
+                json.writeStartArray();
+                for (Object element : elements) {
+                    write(json, element);
+                }
+                json.writeEndArray();
             }
-            json.writeEndObject();
-        } else if (value instanceof Iterable<?> elements) {
-            json.writeStartArray();
-            for (Object element : elements) {
-                write(json, element);
-            }
-            json.writeEndArray();
-        } else if (value instanceof Integer || value instanceof Long) {
-            json.writeNumber(((Number) value).longValue());
-        } else if (value instanceof Double number) {
-            json.writeNumber(number);
-        } else if (value instanceof Boolean truth) {
-            json.writeBoolean(truth);
-        } else if (value instanceof OptionalLong number) {
-            write(json, number.isPresent() ? (Object) number.getAsLong() : null);
-        } else {
-            json.writeString(FieldText.of(value));
+            case Integer _, Long _ -> json.writeNumber(((Number) value).longValue());
+            case Double number -> json.writeNumber(number);
+            case Boolean truth -> json.writeBoolean(truth);
+            case OptionalLong number -> write(json, number.isPresent() ? (Object) number.getAsLong() : null);
+            default -> json.writeString(FieldText.of(value));
         }
     }
 
@@ -107,7 +105,7 @@ public final class RecordJson {
     /** Writes a JSON object or array in the format of the generator, which may be YAML. */
     static void copy(String container, JsonGenerator target) throws IOException {
         try (JsonParser parser = JSON.createParser(container)) {
-            var unused = parser.nextToken();
+            var _ = parser.nextToken();
             target.copyCurrentStructureExact(parser);
         }
     }

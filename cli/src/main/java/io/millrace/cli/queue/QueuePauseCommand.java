@@ -12,7 +12,7 @@ final class QueuePauseCommand extends QueueChange {
     @Override
     protected String change(Queues queues) {
         QueueSettings settings = queues.describe(name).queue().settings();
-        var unused = queues.alter(name, settings.withPaused(true));
+        var _ = queues.alter(name, settings.withPaused(true));
         return " is paused";
     }
 }

@@ -89,7 +89,7 @@ final class QueueRedriveCommand extends QueueChange {
                 done += step.messages();
                 next = step.next();
                 if (next.isPresent()) {
-                    var unused = new CountDownLatch(1).await(1, TimeUnit.SECONDS);
+                    var _ = new CountDownLatch(1).await(1, TimeUnit.SECONDS);
                 }
             }
         }

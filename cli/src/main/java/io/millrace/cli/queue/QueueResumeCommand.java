@@ -12,7 +12,7 @@ final class QueueResumeCommand extends QueueChange {
     @Override
     protected String change(Queues queues) {
         QueueSettings settings = queues.describe(name).queue().settings();
-        var unused = queues.alter(name, settings.withPaused(false));
+        var _ = queues.alter(name, settings.withPaused(false));
         return " is resumed";
     }
 }

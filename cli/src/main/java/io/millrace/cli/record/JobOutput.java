@@ -40,7 +40,7 @@ final class JobOutput {
             } else if (hasEnded) {
                 break;
             } else {
-                var unused = process.waitFor(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+                var _ = process.waitFor(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
             }
         }
         if (line.size() > 0) {

@@ -228,7 +228,7 @@ public final class ProduceCommand extends ClientCommand {
         rejectIf(keepsPartitions && partition != null, "specify either --partition or --keep-partitions, not both");
         reject(resume.problem());
         reject(schema.problem());
-        var unused = opener();
+        var _ = opener();
         for (String file : files) {
             if (!file.equals("-") && !Files.exists(Path.of(file))) {
                 throw new CliException(ExitCode.NOT_FOUND, "file not found: " + file);

@@ -338,7 +338,7 @@ final class ProduceRun {
                 storedEarlier++;
             }
         } catch (MillraceException e) {
-            var unused = failed(line, e);
+            var _ = failed(line, e);
         } catch (IllegalStateException e) {
             if (firstFailure.get() == null) {
                 throw e; // Otherwise the sink was aborted.

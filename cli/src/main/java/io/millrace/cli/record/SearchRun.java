@@ -53,7 +53,7 @@ final class SearchRun {
         } catch (CancelledException e) {
             return stopped("was interrupted", ExitCode.UNAVAILABLE);
         } catch (MillraceException e) {
-            var unused = stopped("failed", ExitCode.FAILURE);
+            var _ = stopped("failed", ExitCode.FAILURE);
             throw e;
         } catch (UncheckedIOException e) {
             return ExitCode.OK; // Main reports a failed write, unless the pipe was closed

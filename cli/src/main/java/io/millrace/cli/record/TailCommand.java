@@ -130,7 +130,7 @@ public final class TailCommand extends ClientCommand {
                         .faint("following " + Figures.count(partitions.size(), "partition")
                                 + "; press Ctrl-C to stop"));
             }
-            var unused = Interruption.during(() -> run.runAndTell(String.join(", ", topics), null), () -> {
+            var _ = Interruption.during(() -> run.runAndTell(String.join(", ", topics), null), () -> {
                 run.stop();
                 consumer.wakeup();
             });

@@ -72,7 +72,8 @@ public final class ImportProgress {
         }
         boolean reads = start == Start.CONTINUE && !saved.unconfirmedFrom().isEmpty();
         this.bookmark = bookmark;
-        this.warning = remains.problem().isEmpty() ? "" : "continuing the earlier import, although " + remains.problem();
+        this.warning =
+                remains.problem().isEmpty() ? "" : "continuing the earlier import, although " + remains.problem();
         this.earlier = saved.stored();
         this.unconfirmed = reads ? target.readFrom(saved.unconfirmedFrom()) : Unconfirmed.none();
         this.mayHaveStored = !unconfirmed.isEmpty();

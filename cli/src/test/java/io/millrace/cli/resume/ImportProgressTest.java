@@ -103,18 +103,18 @@ class ImportProgressTest {
         Topic topic = new Topic();
         for (int source = 0; source < PARTITIONS; source++) {
             for (ProducerRecord record : sources.get(source)) {
-                var unused = topic.append(source, keyed(record, source));
-                unused = expected.append(source, keyed(record, source));
+                var _ = topic.append(source, keyed(record, source));
+                var _ = expected.append(source, keyed(record, source));
             }
             for (ProducerRecord record : sources.get(source)) {
-                var unused = expected.append(source, keyed(record, source));
+                var _ = expected.append(source, keyed(record, source));
             }
         }
 
         int stops = 0;
         while (!run(sources, topic, random, stops++ < 12 ? random.nextInt(40 * PARTITIONS) : Integer.MAX_VALUE)) {
             if (hasOtherProducer) {
-                var unused = topic.append(random.nextInt(PARTITIONS), ProducerRecord.of("t", FOREIGN));
+                var _ = topic.append(random.nextInt(PARTITIONS), ProducerRecord.of("t", FOREIGN));
             }
         }
 
@@ -146,7 +146,7 @@ class ImportProgressTest {
                 int source = random.nextInt(PARTITIONS);
                 if (next[source] < sources.get(source).size()) {
                     ProducerRecord record = keyed(sources.get(source).get(next[source]++), source);
-                    var unused = progress.add(
+                    var _ = progress.add(
                             source, record, () -> topic.inFlight.get(source).add(record));
                     read++;
                 }
@@ -163,7 +163,7 @@ class ImportProgressTest {
             }
             if (random.nextInt(3) == 0) {
                 topic.flush(progress);
-                var unused = progress.stop();
+                var _ = progress.stop();
             }
             topic.inFlight.forEach(Deque::clear);
             return false;
@@ -197,7 +197,7 @@ class ImportProgressTest {
             assertThat(crashed.add(0, record, () -> topic.append(1, record))).isTrue();
             ImportProgress stopped = new ImportProgress(bookmark, topic, Start.CONTINUE);
             assertThat(stopped.add(0, record, () -> {})).isFalse();
-            var unused = stopped.stop();
+            var _ = stopped.stop();
 
             topic.logs.get(1).clear();
 

@@ -222,7 +222,7 @@ public final class Backups {
 
     /** The first call finds a broker. A failure is retried only within the client's usual timeout. */
     private <Q> Status awaited(Unary<Q, BackupStatus> call, Q request) {
-        var unused = status();
+        var _ = status();
         try {
             return BackupWire.status(
                     brokers.cluster().rpc().await(call, request, brokers.timeoutNanos(), LONG_TIMEOUT_NANOS));

@@ -49,7 +49,7 @@ public final class ClientConnections {
     /** Starts to close a connection, and sends an AMQP client the reason. That of another user requires an administrator. */
     public void close(String id, String reason) {
         var request = DisconnectRequest.newBuilder().setId(id).setReason(reason).build();
-        var unused = brokers.call(Unary.of(getDisconnectMethod()), request);
+        var _ = brokers.call(Unary.of(getDisconnectMethod()), request);
     }
 
     /** Returns the user's recent refusals, and those of all clients if the user may monitor the cluster. */

@@ -84,7 +84,7 @@ public final class Exchanges {
                 .setName(name)
                 .setIfUnused(ifUnused)
                 .build();
-        var unused = brokers.call(Unary.of(getDeleteExchangeMethod()), request);
+        var _ = brokers.call(Unary.of(getDeleteExchangeMethod()), request);
     }
 
     /** Returns what {@link #delete} would do, and changes nothing. */

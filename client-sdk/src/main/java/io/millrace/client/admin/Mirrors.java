@@ -278,7 +278,7 @@ public final class Mirrors {
 
     /** The first call, which needs no permission, finds a broker within the client's usual timeout. */
     private <Q, R> R awaited(Unary<Q, R> call, Q request) {
-        var unused = brokers.call(Unary.of(getDescribeClusterMethod()), DescribeClusterRequest.getDefaultInstance());
+        var _ = brokers.call(Unary.of(getDescribeClusterMethod()), DescribeClusterRequest.getDefaultInstance());
         return patient.call(call, request);
     }
 }

@@ -34,7 +34,7 @@ public final class Namespaces {
 
     /** Creates a namespace. Requires an administrator. */
     public void create(String name) {
-        var unused = brokers.call(
+        var _ = brokers.call(
                 Unary.of(getCreateNamespaceMethod()),
                 CreateNamespaceRequest.newBuilder().setName(name).build());
     }
@@ -54,7 +54,7 @@ public final class Namespaces {
      * administrator.
      */
     public void delete(String name) {
-        var unused = brokers.call(
+        var _ = brokers.call(
                 Unary.of(getDeleteNamespaceMethod()),
                 DeleteNamespaceRequest.newBuilder().setName(name).build());
     }

@@ -92,8 +92,7 @@ final class Refresher {
     private void schedule() {
         scheduled = !background.isShutdown();
         if (scheduled) {
-            var unused =
-                    background.schedule(this::run, Math.max(0, nextNanos - nanos.getAsLong()), TimeUnit.NANOSECONDS);
+            var _ = background.schedule(this::run, Math.max(0, nextNanos - nanos.getAsLong()), TimeUnit.NANOSECONDS);
         }
     }
 

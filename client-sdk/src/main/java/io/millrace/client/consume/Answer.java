@@ -22,7 +22,7 @@ final class Answer {
     }
 
     /** Adds batches that will be read. */
-    @SuppressWarnings("ByteBufferBackingArray") // the whole array is used, wherever the batches begin
+    @SuppressWarnings({"ByteBufferBackingArray", "ReferenceEquality"}) // batches share a whole array
     void add(ByteBuffer batches) {
         // The batches are in several arrays if protobuf has made copies. These arrays are not reused but garbage
         // collected.

@@ -32,7 +32,7 @@ final class Interruption {
         lock.lock();
         try {
             worker = null;
-            var unused = Thread.interrupted();
+            var _ = Thread.interrupted();
         } finally {
             lock.unlock();
         }

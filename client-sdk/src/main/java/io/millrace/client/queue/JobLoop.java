@@ -166,14 +166,14 @@ public final class JobLoop {
     /** Stops accepting messages and starts the drain timeout, ahead of {@link #drain}. Any thread; does not block. */
     public void drainSoon() {
         run(this::beginDrain);
-        var unused = drained.completeOnTimeout(false, settings.drainNanos(), TimeUnit.NANOSECONDS);
+        var _ = drained.completeOnTimeout(false, settings.drainNanos(), TimeUnit.NANOSECONDS);
     }
 
     /** Ends the worker with a fault, after it has returned its messages to the queue. Any thread; does not block. */
     public void fail(Fault why) {
         run(this::beginDrain);
         CompletableFuture<Boolean> quiet = new CompletableFuture<>();
-        var unused = drained.completeOnTimeout(false, settings.drainNanos(), TimeUnit.NANOSECONDS)
+        var _ = drained.completeOnTimeout(false, settings.drainNanos(), TimeUnit.NANOSECONDS)
                 .thenCompose(isDone -> {
                     run(() -> giveUp(quiet));
                     return quiet.completeOnTimeout(false, ANSWERS_NANOS, TimeUnit.NANOSECONDS);
@@ -197,7 +197,7 @@ public final class JobLoop {
 
     private void later(long nanos, Runnable task) {
         try {
-            var unused = thread.schedule(() -> run(task), nanos, TimeUnit.NANOSECONDS);
+            var _ = thread.schedule(() -> run(task), nanos, TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException e) {
             LOG.debug("Ignoring a task because the worker has stopped", e);
         }

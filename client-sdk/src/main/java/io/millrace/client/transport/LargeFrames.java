@@ -54,7 +54,7 @@ final class LargeFrames extends ChannelInboundHandlerAdapter {
             // A frame spans several reads. The default cumulator would copy them into one buffer.
             http2.setCumulator(ByteToMessageDecoder.COMPOSITE_CUMULATOR);
             http2.setDiscardAfterReads(1);
-            var unused = http2.encoder()
+            var _ = http2.encoder()
                     .writeSettings(grpc, new Http2Settings().maxFrameSize(FRAME_BYTES), grpc.newPromise());
             http2.flush(grpc);
         }

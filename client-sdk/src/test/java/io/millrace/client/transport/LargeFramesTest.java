@@ -76,7 +76,7 @@ final class LargeFramesTest {
     private static void check(ServerSocket server, NettyChannelBuilder client) throws IOException {
         AtomicInteger maxCalls = new AtomicInteger();
         ManagedChannel channel = LargeFrames.request(client, maxCalls::set).build();
-        var unused = channel.getState(true);
+        var _ = channel.getState(true);
         server.setSoTimeout(TIMEOUT_MILLIS);
         try (Socket socket = server.accept()) {
             socket.setSoTimeout(TIMEOUT_MILLIS);

@@ -168,7 +168,7 @@ final class DamagedRepositoryTest {
         MillraceClient client = source.client;
         source.send("jobs", "done", "poison");
         client.queues().create("work", "jobs", true, QueueSettings.DEFAULT);
-        try (QueueWorker unused = client.work("work").handle(message -> {
+        try (QueueWorker _ = client.work("work").handle(message -> {
             if (text(message.value()).equals("poison")) {
                 throw new PoisonException("cannot parse");
             }
@@ -358,7 +358,7 @@ final class DamagedRepositoryTest {
 
     private static List<Value> drain(MillraceClient client) {
         Map<Long, Value> handled = new ConcurrentSkipListMap<>();
-        try (QueueWorker unused = client.work("work")
+        try (QueueWorker _ = client.work("work")
                 .handle(message ->
                         handled.put(message.offset(), new Value("jobs", message.offset(), text(message.value()))))) {
             SOON.untilAsserted(() ->

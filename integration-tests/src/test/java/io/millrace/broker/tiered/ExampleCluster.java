@@ -102,7 +102,7 @@ final class ExampleCluster {
         client.admin().createTopic(NewTopic.of("jobs", 1));
         client.queues().create("work", "jobs", true, QueueSettings.DEFAULT.withLease(Duration.ofSeconds(1)));
         send(client, "jobs", "done", "poison");
-        try (QueueWorker unused = client.work("work").handle(message -> {
+        try (QueueWorker _ = client.work("work").handle(message -> {
             if (text(message.value()).equals("poison")) {
                 throw new PoisonException("cannot parse");
             }
@@ -151,7 +151,7 @@ final class ExampleCluster {
                 .extracting(dead -> dead.message().offset())
                 .containsExactly(1L);
         Queue<String> handled = new ConcurrentLinkedQueue<>();
-        try (QueueWorker unused =
+        try (QueueWorker _ =
                 client.work("work").handle(message -> handled.add(text(message.value()) + " " + message.attempt()))) {
             SOON.until(() -> work(client).acked() == 2);
         }

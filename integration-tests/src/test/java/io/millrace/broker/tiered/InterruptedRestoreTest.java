@@ -166,7 +166,7 @@ class InterruptedRestoreTest {
     private FaultyStore.Rule startUntilRowsAreDue(MillraceClient client, Supplier<FaultyStore.Rule> rule) {
         FaultyStore.Rule lock = store.hold(Operation.PUT, "/locks/");
         Backups backups = client.admin().backups();
-        var unused = CompletableFuture.runAsync(
+        var _ = CompletableFuture.runAsync(
                 () -> backups.restore(Restore.cluster(), plan -> {}, progress -> {}), task -> new Thread(task).start());
         SOON.until(() -> lock.hits() > 0);
         FaultyStore.Rule added = rule.get();

@@ -176,7 +176,7 @@ final class OffloadedBlocksTest {
         offloadBlocks(4);
 
         assertOverlaps(FaultyStore.Operation.GET, () -> {
-            var unused = broker.broker.tieredStorage().init(Caller.BROKER);
+            var _ = broker.broker.tieredStorage().init(Caller.BROKER);
             await().until(() -> {
                 backUp(broker);
                 return blocks("orders").stream()
@@ -292,7 +292,7 @@ final class OffloadedBlocksTest {
     }
 
     private void set(String topic, String setting, Object value) {
-        var unused = broker.admin()
+        var _ = broker.admin()
                 .alterTopicConfig(AlterTopicConfigRequest.newBuilder()
                         .setName(topic)
                         .putSet(setting, String.valueOf(value))

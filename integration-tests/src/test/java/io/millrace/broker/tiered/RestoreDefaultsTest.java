@@ -137,7 +137,7 @@ class RestoreDefaultsTest {
             assertThat(logEnd(broker)).isOne();
 
             Set<Long> handled = ConcurrentHashMap.newKeySet();
-            try (QueueWorker unused = broker.client.work("work").handle(message -> handled.add(message.offset()))) {
+            try (QueueWorker _ = broker.client.work("work").handle(message -> handled.add(message.offset()))) {
                 StoredBackups.await().until(() -> handled.contains(0L));
                 for (boolean isReadOnly : List.of(false, true, false)) {
                     admin.setReadOnly("orders", isReadOnly);

@@ -157,7 +157,7 @@ class RestoreTopicTest {
             consumer.assign("orders");
             SOON.until(() -> !consumer.poll(Duration.ofMillis(10)).isEmpty());
             Instant beforeDeletion = backUp();
-            var unused = broker.admin()
+            var _ = broker.admin()
                     .deleteTopic(
                             DeleteTopicRequest.newBuilder().setName("orders").build());
             restore(backups, Restore.topic("orders", "orders").at(beforeDeletion));
@@ -400,7 +400,7 @@ class RestoreTopicTest {
     @Test
     void anErasureWithoutARestorePointIsIncomplete() {
         backUpWithCustomer();
-        var unused = faults.readOnly();
+        var _ = faults.readOnly();
 
         ErasureReceipt receipt = client.admin().eraseKey("orders", CUSTOMER, progress -> {});
 

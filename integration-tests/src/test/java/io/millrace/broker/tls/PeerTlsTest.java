@@ -178,7 +178,7 @@ final class PeerTlsTest {
                     .as("a new connection")
                     .isInstanceOf(ExecutionException.class);
         }
-        var unused = certificates.broker(directory.resolve("b3/tls"), 3, later);
+        var _ = certificates.broker(directory.resolve("b3/tls"), 3, later);
         caller.refresh(true);
         assertThat(isTakenFor(3, calls, 2, called)).isTrue();
     }

@@ -108,7 +108,7 @@ public final class LostCluster implements AutoCloseable {
                             ""));
         }
         client.queues().create("work", topics.get(0), true, QueueSettings.DEFAULT);
-        try (QueueWorker unused = client.work("work").concurrency(50).handle(message -> {})) {
+        try (QueueWorker _ = client.work("work").concurrency(50).handle(message -> {})) {
             EVENTUALLY.until(() -> client.queues().describe("work").partitions().stream()
                     .allMatch(one -> one.acked() == recordsPerPartition));
         }

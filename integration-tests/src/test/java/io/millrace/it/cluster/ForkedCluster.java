@@ -596,7 +596,7 @@ public final class ForkedCluster implements AutoCloseable {
 
     private static boolean deniesTopic(MillraceClient direct, String topic) {
         try {
-            var unused = direct.admin().describeTopic(topic);
+            var _ = direct.admin().describeTopic(topic);
             return false;
         } catch (MillraceException e) {
             return e.code() == ErrorCode.UNKNOWN_TOPIC;

@@ -234,7 +234,7 @@ final class NamespaceNetwork implements Network {
     private void endDelay(int id) {
         Process relay = relays.remove(id);
         if (relay != null) {
-            var unused = relay.destroyForcibly().onExit().join();
+            var _ = relay.destroyForcibly().onExit().join();
         }
     }
 

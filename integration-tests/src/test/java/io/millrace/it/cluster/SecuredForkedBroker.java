@@ -74,7 +74,7 @@ public final class SecuredForkedBroker implements AutoCloseable {
                 first.load(file);
             }
             admin = Millrace.connect(config().token(first.getProperty("token")).build());
-            var unused = admin.access().createUser("ann", null, List.of(), true);
+            var _ = admin.access().createUser("ann", null, List.of(), true);
             administrator = issueToken("ann", Duration.ofDays(1));
         } catch (IOException | RuntimeException e) {
             broker.close();
@@ -122,7 +122,7 @@ public final class SecuredForkedBroker implements AutoCloseable {
 
     /** Creates a user without rules. Its token or certificate is valid for a day or more. */
     public Login user(String name, Access.Method method) throws IOException {
-        var unused = admin.access().createUser(name, method, null, List.of(), false);
+        var _ = admin.access().createUser(name, method, null, List.of(), false);
         if (method != Access.Method.CERTIFICATE) {
             return issueToken(name, Duration.ofDays(1));
         }

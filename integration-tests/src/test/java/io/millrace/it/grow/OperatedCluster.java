@@ -104,7 +104,7 @@ final class OperatedCluster implements AutoCloseable {
                                     .forward(true)
                                     .build())) {
                         if (client.access().users().isEmpty()) {
-                            var unused = client.access().createUser("ann", null, List.of(), true);
+                            var _ = client.access().createUser("ann", null, List.of(), true);
                         }
                         Files.writeString(
                                 tokenFile,

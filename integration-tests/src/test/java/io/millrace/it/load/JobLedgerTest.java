@@ -27,7 +27,7 @@ class JobLedgerTest {
 
     /** Whether it succeeds says nothing here. */
     private void see(Told told) {
-        var unused = work(told);
+        var _ = work(told);
     }
 
     /** Now and then the ledger has a worker fail. */
@@ -61,7 +61,7 @@ class JobLedgerTest {
     @Test
     void twoAtAKeyAreFound() {
         Thread first = new Thread(() -> {
-            var unused = ledger.work("first", told(1, 1, 0), NEVER / 2, NEVER);
+            var _ = ledger.work("first", told(1, 1, 0), NEVER / 2, NEVER);
         });
         first.start();
         await().until(() -> first.getState() == Thread.State.TIMED_WAITING);
@@ -98,7 +98,7 @@ class JobLedgerTest {
     @Test
     void aMessageAfterItsTimeIsFineWhereTimeStoodStill() {
         JobLedger patient = new JobLedger(1, () -> 60_000);
-        var unused = patient.work("w", new Told(1, 1, 0, 0, System.currentTimeMillis() - 60_000), NEVER / 2, 2);
+        var _ = patient.work("w", new Told(1, 1, 0, 0, System.currentTimeMillis() - 60_000), NEVER / 2, 2);
         assertThat(patient.wrong()).isEmpty();
     }
 

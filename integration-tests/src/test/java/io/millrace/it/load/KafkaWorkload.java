@@ -58,12 +58,11 @@ public final class KafkaWorkload implements AutoCloseable {
             for (long next = 0; goesOn.getAsBoolean(); next++) {
                 long sequence = next;
                 byte[] value = Values.value(PRODUCER, sequence, History.NO_KEY, 100);
-                var unused =
-                        producer.send(new ProducerRecord<>(partition.topic(), 0, null, value), (stored, failure) -> {
-                            History.Fate fate = failure == null ? History.Fate.ACKNOWLEDGED : History.Fate.UNKNOWN;
-                            history.sent(new History.Send(PRODUCER, sequence, 0, fate, stored.offset()));
-                            reached.put("producer", stored.offset());
-                        });
+                var _ = producer.send(new ProducerRecord<>(partition.topic(), 0, null, value), (stored, failure) -> {
+                    History.Fate fate = failure == null ? History.Fate.ACKNOWLEDGED : History.Fate.UNKNOWN;
+                    history.sent(new History.Send(PRODUCER, sequence, 0, fate, stored.offset()));
+                    reached.put("producer", stored.offset());
+                });
                 Worker.nap(10);
             }
         }

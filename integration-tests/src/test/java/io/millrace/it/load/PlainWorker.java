@@ -61,7 +61,7 @@ public final class PlainWorker implements AutoCloseable {
                 link.open();
             }
         });
-        var unused = thread.scheduleWithFixedDelay(
+        var _ = thread.scheduleWithFixedDelay(
                 () -> links.forEach(Link::ping), PING_MILLIS, PING_MILLIS, TimeUnit.MILLISECONDS);
     }
 
@@ -127,7 +127,7 @@ public final class PlainWorker implements AutoCloseable {
 
         private void over(long which) {
             if (!isClosed) {
-                var unused = thread.schedule(
+                var _ = thread.schedule(
                         () -> {
                             if (which == stream) {
                                 open();

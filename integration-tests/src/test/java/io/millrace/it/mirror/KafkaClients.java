@@ -118,7 +118,7 @@ public final class KafkaClients implements AutoCloseable {
         AtomicReference<@Nullable Exception> failure = new AtomicReference<>();
         try (var producer = producer(settings)) {
             for (int i = 0; i < count; i++) {
-                var unused = producer.send(records.apply(i), (written, error) -> failure.compareAndSet(null, error));
+                var _ = producer.send(records.apply(i), (written, error) -> failure.compareAndSet(null, error));
             }
         }
         assertThat(failure.get()).isNull();

@@ -111,8 +111,7 @@ public final class Migration implements AutoCloseable {
 
     /** Creates a link for the topics and groups whose names begin with its own. */
     public void link(String name) {
-        var unused =
-                mirrors().create(NewLink.of(name, SOURCE).topics(name + "*").groups(name + "*"));
+        var _ = mirrors().create(NewLink.of(name, SOURCE).topics(name + "*").groups(name + "*"));
     }
 
     /** Pauses a link, and waits until the topic of its name falls behind: the copy stops only after the command. */

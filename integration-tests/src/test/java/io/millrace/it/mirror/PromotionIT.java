@@ -99,7 +99,7 @@ final class PromotionIT {
         migration.pause(name);
         source.write(name, 0, 30);
         assertRefused(name, "lag", "behind");
-        var unused = migration.mirrors().resume(name);
+        var _ = migration.mirrors().resume(name);
         migration.awaitCopied(name);
 
         try (var producer = source.producer("linger.ms=50");
@@ -143,7 +143,7 @@ final class PromotionIT {
     void unreadRecordsBeyondTheRetentionBlockButOtherGroupsDoNot() {
         String name = "unread";
         source.createTopic(name, 1, "retention.bytes=1024");
-        var unused = migration
+        var _ = migration
                 .mirrors()
                 .create(NewLink.of(name, Migration.SOURCE).topics(name).groups("*"));
         for (int first = 0; first < 400; first += 200) {
@@ -203,7 +203,7 @@ final class PromotionIT {
             try (MillraceClient operator = Millrace.connect(cluster.bootstrap());
                     Meanwhile command = Meanwhile.run("promote", goesOn -> {
                         while (goesOn.getAsBoolean()) {
-                            var unused = operator.admin().mirrors().promote(name, List.of(name));
+                            var _ = operator.admin().mirrors().promote(name, List.of(name));
                         }
                     })) {
                 eventually(step.method).failFast(command::check).until(breakpoint::isReached);

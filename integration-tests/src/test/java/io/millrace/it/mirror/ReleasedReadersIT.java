@@ -34,7 +34,7 @@ final class ReleasedReadersIT {
             fill(migration.source);
             migration.link(TOPIC);
             migration.awaitCopied(TOPIC);
-            var unused = migration.cluster.admin().eraseKey(TOPIC, "erased".getBytes(UTF_8), progress -> {});
+            var _ = migration.cluster.admin().eraseKey(TOPIC, "erased".getBytes(UTF_8), progress -> {});
 
             assertThat(migration.target().read(TOPIC, ConsumerRecord::value))
                     .containsExactlyInAnyOrderElementsOf(VALUES);

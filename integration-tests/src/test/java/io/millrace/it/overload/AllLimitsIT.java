@@ -130,14 +130,13 @@ final class AllLimitsIT {
         client.admin().createTopic(NewTopic.of("jobs", PARTITIONS));
         try (Producer producer = client.newProducer()) {
             for (int i = 0; i < 40 * PARTITIONS; i++) {
-                var unused =
-                        producer.send(ProducerRecord.of("jobs", new byte[1]).toPartition(i / 40));
+                var _ = producer.send(ProducerRecord.of("jobs", new byte[1]).toPartition(i / 40));
             }
         }
         CountDownLatch working = new CountDownLatch(QUEUES);
         for (int i = 0; i < QUEUES; i++) {
             client.queues().create("jobs-" + i, "jobs", true, QueueSettings.DEFAULT);
-            var unused = client.work("jobs-" + i)
+            var _ = client.work("jobs-" + i)
                     .concurrency(1)
                     .drainTimeout(Duration.ZERO)
                     .handle(message -> {
@@ -159,8 +158,7 @@ final class AllLimitsIT {
                         for (int i = 0; i < 100; i++) {
                             String text = "{\"type\":\"record\",\"name\":\"R" + i + "\",\"doc\":\"" + documentation
                                     + "\",\"fields\":[]}";
-                            var unused =
-                                    schemas.register("s" + i, new Schemas.Source(Schemas.Type.AVRO, text, List.of()));
+                            var _ = schemas.register("s" + i, new Schemas.Source(Schemas.Type.AVRO, text, List.of()));
                         }
                     })
                     .isInstanceOf(MillraceException.class)

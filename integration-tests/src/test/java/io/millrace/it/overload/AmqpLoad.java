@@ -162,7 +162,7 @@ public final class AmqpLoad implements AutoCloseable {
     }
 
     private static void send(Channel socket, byte[] bytes) {
-        var unused = socket.writeAndFlush(Unpooled.wrappedBuffer(bytes));
+        var _ = socket.writeAndFlush(Unpooled.wrappedBuffer(bytes));
     }
 
     private static void flood(Channel socket, byte[] bytes) {
@@ -194,7 +194,7 @@ public final class AmqpLoad implements AutoCloseable {
                 if (written.isSuccess()
                         && sentBytes < totalBytes
                         && !socket.eventLoop().isShuttingDown()) {
-                    var unused = socket.eventLoop().schedule(this::next, pauseMillis, TimeUnit.MILLISECONDS);
+                    var _ = socket.eventLoop().schedule(this::next, pauseMillis, TimeUnit.MILLISECONDS);
                 }
             });
         }

@@ -98,7 +98,7 @@ public final class GrpcLoad implements AutoCloseable {
     public static void prepare(LoadTarget target) throws IOException {
         try (RoundTrip client = new RoundTrip(target)) {
             for (String topic : new String[] {BACKLOG, SINK, SMALL}) {
-                var unused = AdminServiceGrpc.newBlockingStub(client.channel)
+                var _ = AdminServiceGrpc.newBlockingStub(client.channel)
                         .createTopic(CreateTopicRequest.newBuilder()
                                 .setName(topic)
                                 .setPartitions(1)
@@ -169,7 +169,7 @@ public final class GrpcLoad implements AutoCloseable {
                 opening.addListener(opened -> {
                     if (opened.isSuccess()) {
                         Channel call = opening.getNow();
-                        var unused = call.writeAndFlush(new DefaultHttp2HeadersFrame(headers(method)));
+                        var _ = call.writeAndFlush(new DefaultHttp2HeadersFrame(headers(method)));
                         body.accept(call);
                         call.closeFuture().addListener(closed -> again(() -> repeat(1, method, reads, body)));
                     }
@@ -180,7 +180,7 @@ public final class GrpcLoad implements AutoCloseable {
         /** Without a pause, refused calls would take the processors that the broker needs in a test. */
         private void again(Runnable call) {
             if (!connection.eventLoop().isShuttingDown()) {
-                var unused = connection.eventLoop().schedule(call, 500, TimeUnit.MILLISECONDS);
+                var _ = connection.eventLoop().schedule(call, 500, TimeUnit.MILLISECONDS);
             }
         }
 
@@ -198,13 +198,13 @@ public final class GrpcLoad implements AutoCloseable {
     }
 
     private static void send(Channel call, ByteBuf bytes, boolean isLast) {
-        var unused = call.writeAndFlush(new DefaultHttp2DataFrame(bytes.duplicate(), isLast));
+        var _ = call.writeAndFlush(new DefaultHttp2DataFrame(bytes.duplicate(), isLast));
     }
 
     private static void flood(Channel call, ByteBuf request) {
         call.writeAndFlush(new DefaultHttp2DataFrame(request.duplicate())).addListener(sent -> {
             if (sent.isSuccess()) {
-                var unused = call.eventLoop().schedule(() -> flood(call, request), 10, TimeUnit.MILLISECONDS);
+                var _ = call.eventLoop().schedule(() -> flood(call, request), 10, TimeUnit.MILLISECONDS);
             }
         });
     }

@@ -107,7 +107,7 @@ public final class HttpLoad implements AutoCloseable {
     private static void repeat(Channel connection, String method, @Nullable String login, ByteBuf body) {
         send(connection, head(method, login, body));
         stream(connection, body, () -> {
-            var unused = connection
+            var _ = connection
                     .eventLoop()
                     .schedule(() -> repeat(connection, method, login, body), 20, TimeUnit.MILLISECONDS);
         });

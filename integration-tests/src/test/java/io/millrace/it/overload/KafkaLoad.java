@@ -141,7 +141,7 @@ public final class KafkaLoad implements AutoCloseable {
 
     private static void repeat(Channel connection, ByteBuf bytes) {
         stream(connection, bytes, () -> {
-            var unused = connection.eventLoop().schedule(() -> repeat(connection, bytes), 20, TimeUnit.MILLISECONDS);
+            var _ = connection.eventLoop().schedule(() -> repeat(connection, bytes), 20, TimeUnit.MILLISECONDS);
         });
     }
 

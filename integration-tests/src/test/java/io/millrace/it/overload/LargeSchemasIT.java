@@ -110,7 +110,7 @@ final class LargeSchemasIT {
                         List.of());
                 value.put((byte) 2);
             }
-            var unused = producer.send(ProducerRecord.of(
+            var _ = producer.send(ProducerRecord.of(
                     "events", value.put((byte) (i < SCHEMAS - 2 ? 'x' : 'y')).array()));
         }
         producer.flush();
@@ -126,6 +126,6 @@ final class LargeSchemasIT {
         String key = JsonValues.print(Map.of("keytype", "SCHEMA", "subject", "s" + id, "version", 1, "magic", 1));
         String value = JsonValues.print(
                 Map.of("id", id, "schemaType", type, "schema", text.replace('\'', '"'), "references", references));
-        var unused = producer.send(ProducerRecord.of("_schemas", key.getBytes(UTF_8), value.getBytes(UTF_8)));
+        var _ = producer.send(ProducerRecord.of("_schemas", key.getBytes(UTF_8), value.getBytes(UTF_8)));
     }
 }

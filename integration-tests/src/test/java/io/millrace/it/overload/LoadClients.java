@@ -46,16 +46,16 @@ final class LoadClients implements AutoCloseable {
         for (int client = 0; client < clients; client++) {
             later(client, 5L * client); // a burst would overflow the port's backlog
         }
-        var unused = thread.schedule(this::stop, time.toMillis(), TimeUnit.MILLISECONDS);
+        var _ = thread.schedule(this::stop, time.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private void stop() {
-        var unused = thread.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+        var _ = thread.shutdownGracefully(0, 0, TimeUnit.SECONDS);
     }
 
     private void later(int client, long millis) {
         if (!thread.isShuttingDown()) {
-            var unused = thread.schedule(() -> connect(client), millis, TimeUnit.MILLISECONDS);
+            var _ = thread.schedule(() -> connect(client), millis, TimeUnit.MILLISECONDS);
         }
     }
 
@@ -96,7 +96,7 @@ final class LoadClients implements AutoCloseable {
     }
 
     static void send(Channel connection, ByteBuf bytes) {
-        var unused = connection.writeAndFlush(bytes.duplicate());
+        var _ = connection.writeAndFlush(bytes.duplicate());
     }
 
     /** Repeats an action until a channel is closed. */
@@ -119,7 +119,7 @@ final class LoadClients implements AutoCloseable {
 
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-            var unused = context.close();
+            var _ = context.close();
         }
     }
 }

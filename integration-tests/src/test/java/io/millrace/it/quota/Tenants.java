@@ -64,7 +64,7 @@ public final class Tenants implements AutoCloseable {
             await().atMost(DEADLINE)
                     .ignoreExceptionsMatching(Failures::isRetriable)
                     .until(local.access()::users, List::isEmpty);
-            var unused = local.access().createUser("admin", null, List.of(), true);
+            var _ = local.access().createUser("admin", null, List.of(), true);
             token = local.access().createToken("admin", "", Duration.ofDays(1)).token();
         }
         tokenFile = Files.writeString(directory.resolve("token"), token);

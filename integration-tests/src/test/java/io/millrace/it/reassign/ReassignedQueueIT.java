@@ -122,7 +122,7 @@ class ReassignedQueueIT {
         AtomicInteger written = new AtomicInteger();
         try (Producer producer = client.newProducer()) {
             for (int i = 0; i < DELAYED; i++) {
-                var unused = producer.send(job("delayed-" + i).deliveredAfter(Duration.ofDays(1)));
+                var _ = producer.send(job("delayed-" + i).deliveredAfter(Duration.ofDays(1)));
             }
             producer.send(job(DEAD)).join();
             producer.send(job(HELD).withMessageId(HELD)).join();

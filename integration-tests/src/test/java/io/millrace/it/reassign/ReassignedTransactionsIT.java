@@ -191,7 +191,7 @@ class ReassignedTransactionsIT {
                 }
                 producer.beginTransaction();
                 for (var one : records) {
-                    var unused = producer.send(new ProducerRecord<>(COPIER, one.key(), one.value()));
+                    var _ = producer.send(new ProducerRecord<>(COPIER, one.key(), one.value()));
                 }
                 producer.sendOffsetsToTransaction(records.nextOffsets(), consumer.groupMetadata());
                 producer.flush();
@@ -230,7 +230,7 @@ class ReassignedTransactionsIT {
         try (Producer producer = brokers.client.newProducer()) {
             while (written.get() < 10_000) {
                 byte[] number = Integer.toString(written.getAndIncrement()).getBytes(UTF_8);
-                var unused = producer.send(io.millrace.client.ProducerRecord.of("input", number, number));
+                var _ = producer.send(io.millrace.client.ProducerRecord.of("input", number, number));
             }
         }
     }

@@ -92,7 +92,7 @@ final class DisasterDrillIT {
     /** Returns the token of a user. The group has ten records left, and the last restore point has the key. */
     private static String fill(ForkedCluster cluster, MillraceClient client) {
         cluster.createTopic(NewTopic.of("orders", 1));
-        var unusedUser = client.access().createUser("eve", null, List.of(), true);
+        var _ = client.access().createUser("eve", null, List.of(), true);
         String token =
                 client.access().createToken("eve", "", Duration.ofDays(1)).token();
         try (Producer producer = client.newProducer()) {
@@ -107,8 +107,8 @@ final class DisasterDrillIT {
                     .follow());
             consumer.commit(Map.of(ORDERS, 91L));
         }
-        var unusedQueue = client.queues().create("restored", "orders", false, QueueSettings.DEFAULT);
-        var unusedPoint = BackupSteps.awaitBackups(client).create();
+        var _ = client.queues().create("restored", "orders", false, QueueSettings.DEFAULT);
+        var _ = BackupSteps.awaitBackups(client).create();
         return token;
     }
 
@@ -126,7 +126,7 @@ final class DisasterDrillIT {
             consumer.seek(ORDERS, 91);
             assertThat(consumer.lag()).containsEntry(ORDERS, 90L);
         }
-        var unused = client.queues().create("later", "orders", true, QueueSettings.DEFAULT);
+        var _ = client.queues().create("later", "orders", true, QueueSettings.DEFAULT);
         assertThat(pending(client, "restored")).isEqualTo(80);
         // The offset of the erased record counts until the queue has read it.
         assertThat(pending(client, "later")).isBetween(180L, 181L);
@@ -162,7 +162,7 @@ final class DisasterDrillIT {
 
     private static void logIn(ForkedCluster cluster, String token) {
         try (MillraceClient client = connect(cluster, token)) {
-            var unused = client.access().whoAmI();
+            var _ = client.access().whoAmI();
         }
     }
 

@@ -105,10 +105,10 @@ final class LostMajorityIT {
                     KafkaProducer<String, String> idempotent = producer(cluster, Map.of())) {
                 Stream.of("orders", "load", "payments", "jobs")
                         .forEach(topic -> cluster.createTopic(NewTopic.of(topic, 1)));
-                var unusedQueue = client.queues().create("jobs", "jobs", true, QueueSettings.DEFAULT);
+                var _ = client.queues().create("jobs", "jobs", true, QueueSettings.DEFAULT);
                 List<String> jobs = write(client, "jobs", "job", 10);
                 write(client, "orders", "early", 20);
-                var unusedBackup = client.admin().backups().create();
+                var _ = client.admin().backups().create();
                 KafkaProducer<String, String> zombie = transaction(cluster, "committed");
                 zombie.commitTransaction();
                 zombie.beginTransaction();
@@ -142,7 +142,7 @@ final class LostMajorityIT {
                 kafkaAhead.assign(List.of(KAFKA_ORDERS));
                 kafkaAhead.seek(KAFKA_ORDERS, 0);
                 await().atMost(PATIENCE).pollInSameThread().until(() -> {
-                    var unused = kafkaAhead.poll(Duration.ofMillis(100));
+                    var _ = kafkaAhead.poll(Duration.ofMillis(100));
                     return kafkaAhead.position(KAFKA_ORDERS) == 25;
                 });
                 StoredBookmarks bookmarks = StoredBookmarks.atEndOf("orders", home, cluster.bootstrap());
@@ -173,7 +173,7 @@ final class LostMajorityIT {
 
                 cluster.awaitReady(cluster.join());
                 cluster.awaitReady(cluster.join());
-                var unused = run(cluster, "cluster replace");
+                var _ = run(cluster, "cluster replace");
                 assertThat(client.admin().describeCluster().shards())
                         .allSatisfy(shard -> assertThat(shard.replicas())
                                 .extracting(ClusterDescription.Replica::broker)
@@ -201,12 +201,12 @@ final class LostMajorityIT {
             extended.forEach(
                     topic -> cluster.createTopic(NewTopic.of(topic, 1).configuredBy(Map.of(RETENTION, "1000"))));
             cluster.createTopic(NewTopic.of("table", 1).configuredBy(Map.of(CLEANUP, "compact")));
-            var unusedUser = client.access().createUser("eve", null, List.of(), false);
+            var _ = client.access().createUser("eve", null, List.of(), false);
             int dollars = register(client, "dollars");
             try (Consumer member = client.newConsumer()) {
                 member.join("idle", StartAt.start(), "people");
                 await().atMost(PATIENCE).pollInSameThread().until(() -> {
-                    var unused = member.poll(Duration.ofMillis(100));
+                    var _ = member.poll(Duration.ofMillis(100));
                     return !member.assignment().isEmpty();
                 });
             }
@@ -223,13 +223,13 @@ final class LostMajorityIT {
             }
             write(client, "orders", "early", 20);
             write(client, "people", "person", 2);
-            var unusedReset = client.groups().reset("idle", GroupScope.of("people", List.of(0)), StartAt.end());
+            var _ = client.groups().reset("idle", GroupScope.of("people", List.of(0)), StartAt.end());
             Path survivor = snapshot(cluster, 1, "");
             write(client, "orders", "lost", 5);
             int euros = register(client, "euros");
             Instant revoked = Instant.now();
             client.access().deleteUser("eve");
-            var unusedReceipt = client.admin().eraseRecord(new TopicPartition("people", 0), 0, progress -> {});
+            var _ = client.admin().eraseRecord(new TopicPartition("people", 0), 0, progress -> {});
             cluster.ids().forEach(cluster::kill);
             Directories.delete(cluster.data(1));
             Directories.delete(survivor.resolve("shards/0"));
@@ -262,7 +262,7 @@ final class LostMajorityIT {
             // The operator repeats only one change, adds brokers, and ends the pause.
             set(client, "history", RETENTION, "1d");
             cluster.configure("storage.recovery-pause=0s");
-            var unusedTime = cluster.stop(1);
+            var _ = cluster.stop(1);
             List.of(2, 3).forEach(cluster::wipe);
             cluster.ids().forEach(cluster::restart);
             cluster.awaitHealthy();
@@ -291,7 +291,7 @@ final class LostMajorityIT {
     }
 
     private static void set(MillraceClient client, String topic, String key, String value) {
-        var unused = client.admin().alterTopicConfig(topic, Map.of(key, value), List.of());
+        var _ = client.admin().alterTopicConfig(topic, Map.of(key, value), List.of());
     }
 
     private static int register(MillraceClient client, String field) {
@@ -400,7 +400,7 @@ final class LostMajorityIT {
     }
 
     private static void send(KafkaProducer<String, String> producer, String topic, String value) {
-        var unused = Futures.getUnchecked(
+        var _ = Futures.getUnchecked(
                 producer.send(new org.apache.kafka.clients.producer.ProducerRecord<>(topic, value)));
     }
 
@@ -451,7 +451,7 @@ final class LostMajorityIT {
         await().atMost(PATIENCE).until(() -> !former.lockIds().isEmpty());
         // The lock also covers the backups that the lost brokers could still take.
         assertThat(former.lockIds()).allMatch(lock -> lock.number() > 1_000);
-        var unused = run(cluster, "backup");
+        var _ = run(cluster, "backup");
         assertThat(backups.status().repository()).isNotEqualTo(fenced.repository());
         assertThat(backups.status().newest()).isNotNull();
     }

@@ -115,7 +115,7 @@ final class LostMajorityTest {
 
     private static void replace(Path target, Path source) throws IOException {
         Directories.delete(target);
-        var unused = DiskImage.copy(source, target);
+        var _ = DiskImage.copy(source, target);
     }
 
     /** Repeats a copy that overlaps a checkpoint, because it could mix files from before and after it. */
@@ -158,7 +158,7 @@ final class LostMajorityTest {
                 written = write(client, "orders", "order", 20);
                 client.admin().createTopic(NewTopic.of("mixed", 1));
                 try (Producer producer = client.newProducer()) {
-                    var unused = producer.send(Records.of("mixed", " {\"a\": [1]}")
+                    var _ = producer.send(Records.of("mixed", " {\"a\": [1]}")
                             .withHeaders(List.of(new Header("h", new byte[] {-1}))));
                     producer.send(ProducerRecord.of("mixed", new byte[] {'k'}, new byte[] {-2, 0}))
                             .join();
@@ -268,7 +268,7 @@ final class LostMajorityTest {
                 source = shardOf(client, "moved");
                 awaitSettled(cluster);
                 cluster.stop(1);
-                var unused = DiskImage.copy(survivor, root.resolve("early"));
+                var _ = DiskImage.copy(survivor, root.resolve("early"));
                 cluster.start(1);
                 client.admin().addPartitions("grown", GROWN_PARTITIONS);
                 move(client, "moved", source % 3 + 1);
@@ -348,7 +348,7 @@ final class LostMajorityTest {
             }
             cluster.join(4);
             cluster.join(5);
-            var unused = cluster.broker(1)
+            var _ = cluster.broker(1)
                     .broker
                     .core()
                     .metadata()
@@ -419,7 +419,7 @@ final class LostMajorityTest {
             var metadata = cluster.broker(3).broker.core().metadata();
             BrokerEntry running =
                     Objects.requireNonNull(metadata.image().brokers().get(5));
-            var unusedResult = metadata.brokers().register(RecoveryChanges.withoutDirectory(running));
+            var _ = metadata.brokers().register(RecoveryChanges.withoutDirectory(running));
             await().atMost(PATIENCE)
                     .until(() -> Objects.requireNonNull(
                                     metadata.image().brokers().get(5))

@@ -54,7 +54,7 @@ final class Shop implements AutoCloseable {
                 .toList();
         producer.beginTransaction();
         for (int i = 0; i < values.size(); i++) {
-            var unused = producer.send(new ProducerRecord<>(TOPIC, i % PARTITIONS, values.get(i), values.get(i)));
+            var _ = producer.send(new ProducerRecord<>(TOPIC, i % PARTITIONS, values.get(i), values.get(i)));
         }
         producer.flush();
         if (!commits) {

@@ -135,7 +135,7 @@ class TwoSitesIT {
         List<String> values =
                 IntStream.range(0, 20).mapToObj(i -> name + " " + i).toList();
         for (int i = 0; i < values.size(); i++) {
-            var unused = producer.send(new ProducerRecord<>(TOPIC, i % 2, null, values.get(i)));
+            var _ = producer.send(new ProducerRecord<>(TOPIC, i % 2, null, values.get(i)));
         }
         producer.flush();
         return values;

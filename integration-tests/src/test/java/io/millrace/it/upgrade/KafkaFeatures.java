@@ -54,7 +54,7 @@ record KafkaFeatures(UpgradedCluster cluster) {
                 if (!orders.isEmpty()) {
                     producer.beginTransaction();
                     for (var order : orders) {
-                        var unused = producer.send(new ProducerRecord<>("shipments", order.key(), order.value()));
+                        var _ = producer.send(new ProducerRecord<>("shipments", order.key(), order.value()));
                     }
                     producer.sendOffsetsToTransaction(orders.nextOffsets(), consumer.groupMetadata());
                     producer.commitTransaction();

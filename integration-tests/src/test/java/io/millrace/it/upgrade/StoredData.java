@@ -147,7 +147,7 @@ record StoredData(Map<String, Object> state) {
 
     static List<Long> positions(MillraceClient client, String group, String topic) {
         return client.admin().positions(group, topic).stream()
-                .sorted(Comparator.comparing(one -> one.topicPartition().partition()))
+                .sorted(Comparator.comparingInt(one -> one.topicPartition().partition()))
                 .map(GroupPosition::position)
                 .toList();
     }
@@ -179,7 +179,7 @@ record StoredData(Map<String, Object> state) {
                 return ends.entrySet().stream().allMatch(end -> consumer.position(end.getKey()) >= end.getValue());
             });
         }
-        records.sort(Comparator.comparing(ConsumerRecord::partition));
+        records.sort(Comparator.comparingInt(ConsumerRecord::partition));
         return records;
     }
 

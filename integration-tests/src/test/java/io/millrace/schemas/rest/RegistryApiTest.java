@@ -72,7 +72,7 @@ final class RegistryApiTest {
         String space = inside.namespace().name();
         String name = space + "-" + operation + topic;
         String token = secured.user(name);
-        var unused = secured.access().setNamespace(name, space);
+        var _ = secured.access().setNamespace(name, space);
         secured.access()
                 .addRules(List.of(new Access.Rule(
                         false, "user:" + name, "", Access.Kind.TOPIC, topic, topic.isEmpty(), operation, space)));
@@ -90,7 +90,7 @@ final class RegistryApiTest {
     }
 
     private void createForeignTopic(Map<String, String> settings) {
-        var unused = core().topics()
+        var _ = core().topics()
                 .create(inside, new Topics.Request("_schemas", 1, 0, null, settings, ""), false, deadline());
     }
 
@@ -398,7 +398,7 @@ final class RegistryApiTest {
         appendForeign("a", schema("'int'", "'id':2"));
         appendForeign("b", schema("'long'", "'id':1"));
         api.expect("GET /subjects", "['a','b']");
-        var unused = core().topics().trim(inside, "_schemas", Map.of(0, 1L), deadline());
+        var _ = core().topics().trim(inside, "_schemas", Map.of(0, 1L), deadline());
         api.expect("GET /subjects", "['b']");
         core().topics().delete(inside, "_schemas", deadline());
         createForeignTopic(Map.of());
@@ -467,7 +467,7 @@ final class RegistryApiTest {
     @Nightly
     void aRequestThatHasQueuedForTooLongIsNotProcessed() {
         api.register("s", fixed(1));
-        var unused = occupyThreads().completeOnTimeout(true, 30, TimeUnit.SECONDS);
+        var _ = occupyThreads().completeOnTimeout(true, 30, TimeUnit.SECONDS);
         assertThat(api.send("DELETE /subjects/s").body()).contains("503", "was not processed");
         api.expect("GET /subjects", "['s']");
     }

@@ -68,6 +68,7 @@ final class BufferedFile implements LogFile {
         return total;
     }
 
+    @SuppressWarnings("ReferenceEquality") // compares identity on purpose
     private void reopen(FileChannel broken, ClosedChannelException cause) throws IOException {
         synchronized (reopening) {
             if (closed) {

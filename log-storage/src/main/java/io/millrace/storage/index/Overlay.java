@@ -56,6 +56,7 @@ final class Overlay implements Rows, RowSource {
     }
 
     /** Visits every change, ordered by family and key. */
+    @SuppressWarnings("ReferenceEquality") // DELETED is a marker
     void forEach(Changes visitor) {
         ranges.forEach((family, all) -> all.forEach(range -> visitor.deleteRange(family, range.from(), range.to())));
         for (Map.Entry<Family, NavigableMap<byte[], byte[]>> family : changes.entrySet()) {
@@ -75,6 +76,7 @@ final class Overlay implements Rows, RowSource {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality") // DELETED is a marker
     public byte @Nullable [] get(Family family, byte[] key) {
         byte[] changed = changed(family).get(key);
         if (changed == null) {
@@ -117,6 +119,7 @@ final class Overlay implements Rows, RowSource {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality") // DELETED is a marker
     public @Nullable Row below(Family family, byte[] lowest, byte[] key, boolean inclusive) {
         NavigableMap<byte[], byte[]> changed = changed(family);
         Map.Entry<byte[], byte[]> own = inclusive ? changed.floorEntry(key) : changed.lowerEntry(key);
@@ -198,6 +201,7 @@ final class Overlay implements Rows, RowSource {
             }
         }
 
+        @SuppressWarnings("ReferenceEquality") // DELETED is a marker
         private void visitNext() {
             Map.Entry<byte[], byte[]> change = next;
             if (change == null) {

@@ -110,7 +110,7 @@ final class Health {
         }
         if (runningNanos > stallLimitNanos) {
             String what = operation + " timed out after " + runningNanos / 1_000_000 + " ms";
-            StorageException unused = fail(what, new IOException(what));
+            StorageException _ = fail(what, new IOException(what));
         }
         return runningNanos;
     }

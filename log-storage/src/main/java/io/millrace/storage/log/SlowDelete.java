@@ -118,7 +118,7 @@ final class SlowDelete {
             waiting.removeFirst();
         }
         try {
-            var unused = thread.schedule(this::step, pauseNanos(config, waiting.size()), TimeUnit.NANOSECONDS);
+            var _ = thread.schedule(this::step, pauseNanos(config, waiting.size()), TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException e) {
             LOG.debug("The log was closed during a file deletion; the deletion will resume after the next start", e);
         }

@@ -376,7 +376,7 @@ class ShardLogFaultTest {
     private byte[] append(SegmentedShardLog log, long index, int bytes) {
         byte[] payload = new byte[bytes];
         random.nextBytes(payload);
-        Extent unused = append(log, index, payload);
+        Extent _ = append(log, index, payload);
         return payload;
     }
 

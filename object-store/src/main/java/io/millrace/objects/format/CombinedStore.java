@@ -40,6 +40,7 @@ public final class CombinedStore implements ObjectStore {
         return locations.getOrDefault(id, own);
     }
 
+    @SuppressWarnings("ReferenceEquality") // compares identity on purpose
     private ObjectStore writeTo(String key) {
         ObjectStore store = readFrom(key);
         if (store != own && !key.startsWith(repository(key) + "/locks/")) {

@@ -80,7 +80,7 @@ public final class DirectoryStore implements ObjectStore {
     public void put(String key, ByteBuffer bytes) {
         Path file = file(key);
         Path folder = file.resolveSibling("");
-        var unused = run("write", file, new FileRequest(bytes.duplicate()), request -> {
+        var _ = run("write", file, new FileRequest(bytes.duplicate()), request -> {
             try {
                 if (!folder.equals(root)) {
                     createFolder(folder, request);
@@ -167,7 +167,7 @@ public final class DirectoryStore implements ObjectStore {
     public byte[] get(String key, long position, int length) {
         Path file = file(key);
         byte[] bytes = new byte[length];
-        var unused = run("read", file, new FileRequest(ByteBuffer.wrap(bytes)), request -> {
+        var _ = run("read", file, new FileRequest(ByteBuffer.wrap(bytes)), request -> {
             ByteBuffer chunk = chunk(request);
             try (FileChannel channel = FileChannel.open(file, READ)) {
                 while (request.remaining() > 0) {
@@ -261,9 +261,9 @@ public final class DirectoryStore implements ObjectStore {
     @Override
     public void delete(String key) {
         Path file = file(key);
-        var unused = run("delete", file, new FileRequest(), request -> {
+        var _ = run("delete", file, new FileRequest(), request -> {
             // On a mount that already hangs, the request is abandoned in this lookup, and so deletes nothing later.
-            var unusedSize = size(file);
+            var _ = size(file);
             request.nextStep();
             if (Files.deleteIfExists(file)) {
                 // An erased record must not return after a power failure.

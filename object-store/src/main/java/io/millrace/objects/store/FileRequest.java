@@ -29,7 +29,7 @@ final class FileRequest {
 
     /** Reports progress. Throws {@link CancellationException} if the request is abandoned. */
     synchronized void nextStep() {
-        var unused = content();
+        var _ = content();
         stepStartNanos = TIME.nanos();
     }
 

@@ -1,6 +1,5 @@
 package io.millrace.replication;
 
-import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.Position;
 
 /**
@@ -12,7 +11,7 @@ import io.millrace.replication.state.Position;
  * @param lagRecords the offsets from there to the last record; 0 exactly if the reader gets nothing, now or after the open
  *     transactions end
  * @param isBlocked whether all unread records are in or behind an open transaction
- * @param nextMillis when the next record to be read was appended, as {@link Shard#date}; -1: there is none
+ * @param nextMillis when the next record to be read was appended, as {@code ShardTime.date}; -1: there is none
  */
 public record GroupStanding(
         PartitionStatus partition,

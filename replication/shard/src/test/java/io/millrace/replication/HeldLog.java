@@ -97,7 +97,7 @@ public final class HeldLog implements ReplicatedLog<EntryResult> {
     }
 
     private static void forward(CompletableFuture<EntryResult> from, CompletableFuture<EntryResult> to) {
-        var unused = from.whenComplete((result, failure) -> {
+        var _ = from.whenComplete((result, failure) -> {
             if (failure == null) {
                 to.complete(result);
             } else {

@@ -199,7 +199,7 @@ class PowerCutTest {
 
         void checkpoint() {
             // The disk may hang meanwhile.
-            var unused = CompletableFuture.runAsync(shard.files()::checkpoint, task -> new Thread(task).start());
+            var _ = CompletableFuture.runAsync(shard.files()::checkpoint, task -> new Thread(task).start());
         }
 
         List<String> values() {

@@ -110,7 +110,7 @@ class QueueDeletionModelTest {
                 }
                 case 14 -> {
                     Erasure.Target one = Erasure.Target.offset(logEnd - random.nextInt(20));
-                    var unused = Erasure.step(rig.shard.batches(), P0, one, 0, logEnd, Pace.UNBOUNDED);
+                    var _ = Erasure.step(rig.shard.batches(), P0, one, 0, logEnd, Pace.UNBOUNDED);
                     mayLose = true;
                 }
                 default -> rewind(random);
@@ -278,7 +278,7 @@ class QueueDeletionModelTest {
         while (retention.step()) {
             // There may be more.
         }
-        var unused = new PinnedSweep(rig.shard, Pace.UNBOUNDED, rig.time).run(partition -> false);
+        var _ = new PinnedSweep(rig.shard, Pace.UNBOUNDED, rig.time).run(partition -> false);
     }
 
     private void compact() {

@@ -186,7 +186,7 @@ public final class BatchGet implements QueueWorker.Client {
                     case REJECT -> worker.rejectKind();
                     case REQUEUE -> Kind.RELEASE; // inspecting a message is not a failed delivery
                 });
-        var unused = worker.left().thenRun(() -> result.complete(all));
+        var _ = worker.left().thenRun(() -> result.complete(all));
     }
 
     @Override

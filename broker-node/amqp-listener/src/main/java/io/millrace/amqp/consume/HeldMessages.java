@@ -57,7 +57,7 @@ public final class HeldMessages {
     void start(QueueWorker worker, @Nullable Account account) {
         sessions.put(worker, account);
         host.changeSessions(1);
-        var unused = worker.left().thenRun(() -> {
+        var _ = worker.left().thenRun(() -> {
             sessions.remove(worker);
             host.changeSessions(-1);
         });

@@ -124,7 +124,7 @@ final class SingleGets {
                 answer(ready);
             } else {
                 isCounting = true;
-                var unused = host.count(worker.queue())
+                var _ = host.count(worker.queue())
                         .exceptionally(failure -> 0L) // the count is only a hint
                         .thenAcceptAsync(this::counted, host.loop());
             }

@@ -184,7 +184,7 @@ final class Subscriptions {
         @Override
         public void ended(AmqpException why) {
             if (!isOver) {
-                var unused = abort();
+                var _ = abort();
                 if (!admitted.completeExceptionally(why)) {
                     host.cancelled(spec.tag());
                 }

@@ -55,8 +55,7 @@ record AppliedChanges(Services services, ExchangesByVhost vhosts, BlockingCalls 
         return calls.run(caller, method, "exchange/" + method.source(), () -> {
             exchanges.checkBind(method);
             if (method.isQueue() && (method.isAdded() || isStored)) {
-                var unused =
-                        services.queues().get(caller.qualify(method.destination()), MessageTransfers.NO_CONNECTION);
+                var _ = services.queues().get(caller.qualify(method.destination()), MessageTransfers.NO_CONNECTION);
             }
             return exchanges.bind(method).thenApply(done -> isStored != method.isAdded());
         });

@@ -15,7 +15,7 @@ public final class DeclarationChecks implements DefinitionFile.Checks {
     @Override
     public void exchange(ExchangeDefinition exchange) {
         BlockingCalls.checkEncodable(exchange.arguments(), exchange.name(), exchange.type());
-        var unused = BlockingCalls.translating("type", () -> ExchangeKind.of(exchange.type(), exchange.arguments()));
+        var _ = BlockingCalls.translating("type", () -> ExchangeKind.of(exchange.type(), exchange.arguments()));
     }
 
     @Override
@@ -25,7 +25,7 @@ public final class DeclarationChecks implements DefinitionFile.Checks {
         if (fault != null) {
             throw Faults.invalid("name", fault.message());
         }
-        var unused = BlockingCalls.translating(
+        var _ = BlockingCalls.translating(
                 "arguments", () -> Declaration.of(queue.durable(), false, queue.autoDelete(), queue.arguments()));
     }
 }

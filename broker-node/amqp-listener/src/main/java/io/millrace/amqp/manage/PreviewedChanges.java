@@ -72,7 +72,7 @@ final class PreviewedChanges implements TopologyChanges {
         return check(caller, method, () -> {
             services.exchanges().of(caller.namespace()).checkBind(method, name -> exchange(caller, name));
             if (method.isQueue() && !newQueues.containsKey(destination)) {
-                var unused = services.queues().get(destination, MessageTransfers.NO_CONNECTION);
+                var _ = services.queues().get(destination, MessageTransfers.NO_CONNECTION);
             }
             return isStored != method.isAdded();
         });

@@ -242,7 +242,7 @@ final class BatchSender {
         unanswered++;
         batch.fault = null;
         batch.wasNext = inFlight.peek() == batch;
-        var unused = target.append(
+        var _ = target.append(
                         batch.records.build(Compression.NONE, producer, (short) 0, batch.sequence), batch.deadlineNanos)
                 .whenComplete((appended, failure) ->
                         loop.execute(() -> answered(batch, failure == null ? null : Waiting.faultOf(failure, ""))));
@@ -326,7 +326,7 @@ final class BatchSender {
 
     /** Takes a producer's number, and then sends the batches. */
     private void begin() {
-        var unused = target.newProducer()
+        var _ = target.newProducer()
                 .whenComplete((id, failure) -> loop.execute(() -> {
                     if (failure == null) {
                         producer = id;

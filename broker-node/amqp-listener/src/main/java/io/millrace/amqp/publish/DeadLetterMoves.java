@@ -183,7 +183,7 @@ public final class DeadLetterMoves {
         }
 
         private void step(PageTurns.Turn turn) {
-            var unused = CompletableFuture.completedFuture(turn)
+            var _ = CompletableFuture.completedFuture(turn)
                     .thenCompose(this::movePage)
                     .whenComplete((continues, failure) -> {
                         turn.close();

@@ -39,7 +39,7 @@ final class LazyIndexes {
         UUID id = queue.entry().id();
         CompletableFuture<?> change = changing.computeIfAbsent(
                 id, any -> CompletableFuture.completedFuture(queue).thenAcceptAsync(this::index, calls));
-        var unused = change.whenComplete((done, failure) -> {
+        var _ = change.whenComplete((done, failure) -> {
             if (changing.remove(id, change) && failure != null) {
                 LOG.warn(
                         "Failed to index queue {}, so delayed messages may count as ready, and urgent ones may wait: {}",

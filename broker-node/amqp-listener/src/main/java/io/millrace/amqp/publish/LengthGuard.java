@@ -88,7 +88,7 @@ final class LengthGuard {
 
     /** @param isSecond whether the queue was full a moment ago: an ack may have been on its way then */
     private void look(List<Waiter> some, boolean isSecond) {
-        var unused = operations
+        var _ = operations
                 .status(queue.get(), calls)
                 .whenComplete((status, failure) -> loop.execute(() -> {
                     if (failure == null) {
@@ -117,7 +117,7 @@ final class LengthGuard {
     }
 
     private void lookAgain(List<Waiter> some) {
-        var unused = loop.schedule(() -> look(some, true), PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = loop.schedule(() -> look(some, true), PAUSE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /** Returns the messages that fit. A small one may fit after a large one has not. */
@@ -157,7 +157,7 @@ final class LengthGuard {
             });
         }
         undecided.addAndGet(-some.size());
-        var unused = CompletableFuture.allOf(stored.toArray(CompletableFuture[]::new))
+        var _ = CompletableFuture.allOf(stored.toArray(CompletableFuture[]::new))
                 .thenRun(() -> loop.execute(this::end));
     }
 

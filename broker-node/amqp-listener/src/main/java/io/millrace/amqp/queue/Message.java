@@ -61,7 +61,7 @@ public record Message(String exchange, String routingKey, byte[] properties, byt
     /** Returns the message as a consumer gets it that can learn how often it has returned to its queue. */
     public Message returned(int times) {
         try {
-            var unused = Properties.read(properties); // only valid properties can be edited
+            var _ = Properties.read(properties); // only valid properties can be edited
             return new Message(
                     exchange,
                     routingKey,

@@ -60,7 +60,7 @@ final class ReplyRelay {
         }
         DeliverRepliesRequest.Builder request = DeliverRepliesRequest.newBuilder();
         some.forEach(waiter -> request.addReplies(waiter.reply()));
-        var unused = call.apply(request.build()).whenComplete((response, failure) -> {
+        var _ = call.apply(request.build()).whenComplete((response, failure) -> {
             if (failure == null) {
                 some.forEach(waiter -> waiter.done().run());
                 sendNext();

@@ -42,7 +42,7 @@ public record RouteTable(Map<String, ExchangeMatcher> exchanges) {
     /** Returns the exchanges that a message passes, in order, each with the destinations of its matching bindings. */
     Map<String, Collection<Destination>> trace(String exchange, RoutedMessage message) {
         Map<String, Collection<Destination>> passed = new LinkedHashMap<>();
-        var unused = route(exchange, message, true, passed::put);
+        var _ = route(exchange, message, true, passed::put);
         return passed;
     }
 

@@ -288,7 +288,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
 
     /** Polls, because other connections free the quota too. */
     private void resumeConsumersLater() {
-        var unused = loop().schedule(
+        var _ = loop().schedule(
                         () -> {
                             if (stateLimits.unacked().hasRoom()) {
                                 windows().consumers().resume();
@@ -314,7 +314,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
     <T> void await(int channel, int method, String queue, CompletableFuture<T> call, Consumer<T> then) {
         hold();
         int begun = pending.begin();
-        var unused = call.whenComplete((result, failure) -> loop().execute(() -> {
+        var _ = call.whenComplete((result, failure) -> loop().execute(() -> {
             pending.end(begun);
             attempt(channel, method, () -> {
                 if (failure != null) {
@@ -522,7 +522,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
             send(0, ServerMethod.connectionCloseOk());
             // The client disconnects when it has the reply. It could take an end that comes with the reply for an
             // error.
-            var unused = loop().schedule(this::disconnect, CLOSE_SECONDS, TimeUnit.SECONDS);
+            var _ = loop().schedule(this::disconnect, CLOSE_SECONDS, TimeUnit.SECONDS);
         });
     }
 
@@ -545,11 +545,11 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
         var ignored = endChannels();
         if (why.code() == ReplyCode.ACCESS_REFUSED && !handshake.takesRefusals()) {
             // The client would take a reply for a bug. The pause slows down those who try passwords.
-            var unused = loop().schedule(this::disconnect, 1, TimeUnit.SECONDS);
+            var _ = loop().schedule(this::disconnect, 1, TimeUnit.SECONDS);
             return;
         }
         send(0, ServerMethod.connectionClose(why.code(), why.text(), method));
-        var unused = loop().schedule(this::disconnect, CLOSE_SECONDS, TimeUnit.SECONDS);
+        var _ = loop().schedule(this::disconnect, CLOSE_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Closes the connection because the broker stops. The reply makes clients connect to another broker. */
@@ -588,7 +588,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
     }
 
     void disconnect() {
-        var unused = socket.close();
+        var _ = socket.close();
     }
 
     /** Closes the socket at once, without sending what waits for it. Any thread. */
@@ -596,7 +596,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
         LOG.warn("Disconnecting {}: {}", this, why);
         ClientSocket.refused(socket, why);
         ChannelHandlerContext first = socket.pipeline().firstContext(); // bypasses TLS, which would wait for the client
-        var unused = first == null ? socket.close() : first.close();
+        var _ = first == null ? socket.close() : first.close();
     }
 
     void forget(int channel) {
@@ -619,13 +619,13 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
         if (windows != null) {
             windows.all().close();
         }
-        var unused = services.queues().ended(id());
+        var _ = services.queues().ended(id());
     }
 
     @Override
     public void exceptionCaught(ChannelHandlerContext any, Throwable failure) {
         LOG.debug("Lost the connection to {}", this, failure);
-        var unused = socket.close();
+        var _ = socket.close();
     }
 
     @Override

@@ -64,7 +64,7 @@ public final class AmqpServer {
             channel.pipeline().addLast(connection);
             socket.attach(new ListedSession(connection));
             unfinished.add(connection);
-            var unused = connection.ended().thenRun(() -> unfinished.remove(connection));
+            var _ = connection.ended().thenRun(() -> unfinished.remove(connection));
         });
         services.publisher().onBlocked(() -> each(AmqpConnection::diskFull));
     }

@@ -58,23 +58,23 @@ final class ClientChannel {
             }
             return;
         }
-        if (frame instanceof AmqpFrame.OfHeader header) {
-            publishes.header(header);
-        } else if (frame instanceof AmqpFrame.OfBody body) {
-            publishes.body(body.bytes());
-        } else if (frame instanceof AmqpFrame.OfMethod called) {
-            if (publishes.isArriving()) {
-                throw new AmqpException(
-                        ReplyCode.UNEXPECTED_FRAME, "expected a content frame, but received a method frame");
+        switch (frame) {
+            case AmqpFrame.OfHeader header -> publishes.header(header);
+            case AmqpFrame.OfBody body -> publishes.body(body.bytes());
+            case AmqpFrame.OfMethod called -> {
+                if (publishes.isArriving()) {
+                    throw new AmqpException(
+                            ReplyCode.UNEXPECTED_FRAME, "expected a content frame, but received a method frame");
+                }
+                if (consumers.answered().isDone() || called.method() instanceof ClientMethod.Ack) {
+                    receive(called);
+                } else {
+                    // Clients rarely send a method before the last reply. Only then do the other channels wait too.
+                    connection.await(number, called.id(), "", consumers.answered(), done -> receive(frame));
+                }
             }
-            if (consumers.answered().isDone() || called.method() instanceof ClientMethod.Ack) {
-                receive(called);
-            } else {
-                // Clients rarely send a method before the last reply. Only then do the other channels wait too.
-                connection.await(number, called.id(), "", consumers.answered(), done -> receive(frame));
-            }
-        } else {
-            throw new AmqpException(ReplyCode.UNEXPECTED_FRAME, "heartbeat frames must be sent on channel 0");
+            default ->
+                throw new AmqpException(ReplyCode.UNEXPECTED_FRAME, "heartbeat frames must be sent on channel 0");
         }
     }
 
@@ -172,7 +172,7 @@ final class ClientChannel {
 
     /** Closes the channel with a reply. */
     void fail(AmqpException why, int method) {
-        var unused = end();
+        var _ = end();
         connection.send(number, ServerMethod.channelClose(why.code(), why.text(), method));
     }
 

@@ -49,23 +49,20 @@ final class ConsumerMethods {
     /** Returns whether the method belongs here. */
     boolean receive(AmqpFrame.OfMethod called) {
         ClientMethod method = called.method();
-        if (method instanceof ClientMethod.Ack ack) {
-            deliveries.messages().ack(ack.tag(), ack.multiple());
-        } else if (method instanceof ClientMethod.Nack nack) {
-            deliveries.messages().nack(nack.tag(), nack.multiple(), nack.requeue());
-        } else if (method instanceof ClientMethod.Recover recover) {
-            recover(recover);
-        } else if (method instanceof ClientMethod.Qos qos) {
-            qos(called, qos);
-        } else if (method instanceof ClientMethod.Consume consume) {
-            consume(called, consume);
-        } else if (method instanceof ClientMethod.Cancel cancel) {
-            ServerMethod reply = ServerMethod.cancelOk(cancel.tag());
-            await(called, deliveries.cancel(cancel.tag()), done -> replyIf(!cancel.noWait(), reply));
-        } else if (method instanceof ClientMethod.Get get) {
-            get(called, get);
-        } else {
-            return false;
+        switch (method) {
+            case ClientMethod.Ack ack -> deliveries.messages().ack(ack.tag(), ack.multiple());
+            case ClientMethod.Nack nack -> deliveries.messages().nack(nack.tag(), nack.multiple(), nack.requeue());
+            case ClientMethod.Recover recover -> recover(recover);
+            case ClientMethod.Qos qos -> qos(called, qos);
+            case ClientMethod.Consume consume -> consume(called, consume);
+            case ClientMethod.Cancel cancel -> {
+                ServerMethod reply = ServerMethod.cancelOk(cancel.tag());
+                await(called, deliveries.cancel(cancel.tag()), done -> replyIf(!cancel.noWait(), reply));
+            }
+            case ClientMethod.Get get -> get(called, get);
+            default -> {
+                return false;
+            }
         }
         return true;
     }
@@ -129,7 +126,7 @@ final class ConsumerMethods {
     private <T> void await(AmqpFrame.OfMethod called, CompletableFuture<T> call, Consumer<T> reply) {
         CompletableFuture<Boolean> pending = new CompletableFuture<>();
         answered = pending;
-        var unused = call.whenComplete((result, failure) -> {
+        var _ = call.whenComplete((result, failure) -> {
             if (!pending.complete(true)) {
                 return; // the channel has ended
             }

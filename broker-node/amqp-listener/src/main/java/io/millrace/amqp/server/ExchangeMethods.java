@@ -28,24 +28,28 @@ record ExchangeMethods(AmqpConnection connection, int channel, UnaryOperator<Str
 
     private boolean run(AmqpFrame.OfMethod called) {
         AmqpExchanges exchanges = connection.exchanges();
-        if (called.method() instanceof ClientMethod.ExchangeDeclare declare) {
-            Runnable beforeCreation = () -> Rights.check(connection.caller(), Rights.ofCreation(declare));
-            call(
-                    called,
-                    () -> exchanges.declare(declare, beforeCreation),
-                    declare.noWait(),
-                    ServerMethod.exchangeDeclareOk());
-        } else if (called.method() instanceof ClientMethod.ExchangeDelete delete) {
-            call(called, () -> exchanges.delete(delete), delete.noWait(), ServerMethod.exchangeDeleteOk());
-        } else if (called.method() instanceof ClientMethod.Bind bind) {
-            ClientMethod.Bind full = bind.isQueue() ? complete(bind) : bind;
-            exchanges.checkBind(full);
-            if (bind.isQueue()) {
-                checkQueue(full);
+        switch (called.method()) {
+            case ClientMethod.ExchangeDeclare declare -> {
+                Runnable beforeCreation = () -> Rights.check(connection.caller(), Rights.ofCreation(declare));
+                call(
+                        called,
+                        () -> exchanges.declare(declare, beforeCreation),
+                        declare.noWait(),
+                        ServerMethod.exchangeDeclareOk());
             }
-            call(called, () -> exchanges.bind(full), bind.noWait(), ServerMethod.bindOk(bind));
-        } else {
-            return false;
+            case ClientMethod.ExchangeDelete delete ->
+                call(called, () -> exchanges.delete(delete), delete.noWait(), ServerMethod.exchangeDeleteOk());
+            case ClientMethod.Bind bind -> {
+                ClientMethod.Bind full = bind.isQueue() ? complete(bind) : bind;
+                exchanges.checkBind(full);
+                if (bind.isQueue()) {
+                    checkQueue(full);
+                }
+                call(called, () -> exchanges.bind(full), bind.noWait(), ServerMethod.bindOk(bind));
+            }
+            default -> {
+                return false;
+            }
         }
         return true;
     }
@@ -55,7 +59,7 @@ record ExchangeMethods(AmqpConnection connection, int channel, UnaryOperator<Str
         AmqpQueues queues = connection.services().queues();
         QualifiedName name = connection.caller().qualify(bind.destination());
         if (bind.isAdded() || queues.find(name) != null) {
-            var unused = queues.get(name, connection.id());
+            var _ = queues.get(name, connection.id());
         }
     }
 

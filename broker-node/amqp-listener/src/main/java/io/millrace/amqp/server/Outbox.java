@@ -113,7 +113,7 @@ final class Outbox {
             }
         }
         waitingBytes -= size;
-        var unused = socket.writeAndFlush(chunk).addListener(write -> {
+        var _ = socket.writeAndFlush(chunk).addListener(write -> {
             for (Entry entry : complete) {
                 done(entry, write.isSuccess());
             }

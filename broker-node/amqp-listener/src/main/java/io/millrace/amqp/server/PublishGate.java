@@ -96,7 +96,7 @@ final class PublishGate {
     }
 
     private void scheduleRecheck() {
-        var unused = connection.loop().schedule(this::recheck, RECHECK_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = connection.loop().schedule(this::recheck, RECHECK_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private void recheck() {

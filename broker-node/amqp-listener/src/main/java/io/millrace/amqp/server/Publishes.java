@@ -214,7 +214,7 @@ final class Publishes {
                         grant -> loop.execute(() -> granted(lane, grant)));
         awaited = wanted;
         if (lane == Lane.SOCKET) {
-            var unused = loop.schedule(() -> refuseReturn(wanted), RETURN_WAIT_SECONDS, TimeUnit.SECONDS);
+            var _ = loop.schedule(() -> refuseReturn(wanted), RETURN_WAIT_SECONDS, TimeUnit.SECONDS);
         }
     }
 

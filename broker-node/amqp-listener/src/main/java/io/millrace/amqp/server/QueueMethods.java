@@ -43,28 +43,31 @@ final class QueueMethods {
 
     /** Returns whether the method belongs here. */
     boolean receive(AmqpFrame.OfMethod called) {
-        if (called.method() instanceof ClientMethod.QueueDeclare declare) {
-            declare(called, declare);
-        } else if (called.method() instanceof ClientMethod.QueuePurge purge) {
-            String queue = named(purge.queue());
-            call(called, queue, () -> queues.purge(qualify(queue), connection.id()), count -> {
-                if (!purge.noWait()) {
-                    connection.send(channel, ServerMethod.purgeOk(count));
-                }
-            });
-        } else if (called.method() instanceof ClientMethod.QueueDelete delete) {
-            String queue = named(delete.queue());
-            call(
-                    called,
-                    queue,
-                    () -> queues.delete(qualify(queue), connection.id(), delete.ifUnused(), delete.ifEmpty()),
-                    count -> {
-                        if (!delete.noWait()) {
-                            connection.send(channel, ServerMethod.deleteOk(count));
-                        }
-                    });
-        } else {
-            return false;
+        switch (called.method()) {
+            case ClientMethod.QueueDeclare declare -> declare(called, declare);
+            case ClientMethod.QueuePurge purge -> {
+                String queue = named(purge.queue());
+                call(called, queue, () -> queues.purge(qualify(queue), connection.id()), count -> {
+                    if (!purge.noWait()) {
+                        connection.send(channel, ServerMethod.purgeOk(count));
+                    }
+                });
+            }
+            case ClientMethod.QueueDelete delete -> {
+                String queue = named(delete.queue());
+                call(
+                        called,
+                        queue,
+                        () -> queues.delete(qualify(queue), connection.id(), delete.ifUnused(), delete.ifEmpty()),
+                        count -> {
+                            if (!delete.noWait()) {
+                                connection.send(channel, ServerMethod.deleteOk(count));
+                            }
+                        });
+            }
+            default -> {
+                return false;
+            }
         }
         return true;
     }

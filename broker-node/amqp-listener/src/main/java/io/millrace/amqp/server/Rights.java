@@ -42,37 +42,34 @@ public final class Rights {
      * @param named returns the queue that a name refers to
      */
     public static List<Right> of(ClientMethod method, UnaryOperator<String> named) {
-        if (method instanceof ClientMethod.QueueDeclare declare) {
-            return declare.passive() ? List.of(queue(Operation.DESCRIBE, named.apply(declare.queue()))) : of(declare);
-        } else if (method instanceof ClientMethod.QueueDelete delete) {
-            return List.of(queue(Operation.DELETE, named.apply(delete.queue())));
-        } else if (method instanceof ClientMethod.QueuePurge purge) {
-            return List.of(queue(Operation.READ, named.apply(purge.queue())));
-        } else if (method instanceof ClientMethod.Consume consume) {
-            return List.of(queue(Operation.READ, named.apply(consume.queue())));
-        } else if (method instanceof ClientMethod.Get get) {
-            return List.of(queue(Operation.READ, named.apply(get.queue())));
-        } else if (method instanceof ClientMethod.Publish publish) {
-            return publish.exchange().isEmpty()
-                    ? List.of() // by the message's routing keys, which its properties may have, too
-                    : List.of(exchange(Operation.WRITE, publish.exchange()));
-        } else if (method instanceof ClientMethod.ExchangeDeclare declare) {
-            List<Right> rights = new ArrayList<>();
-            rights.add(exchange(declare.passive() ? Operation.DESCRIBE : Operation.CREATE, declare.exchange()));
-            if (declare.arguments().get(ALTERNATE_EXCHANGE) instanceof String other && !declare.passive()) {
-                rights.add(exchange(Operation.WRITE, other));
+        return switch (method) {
+            case ClientMethod.QueueDeclare declare ->
+                declare.passive() ? List.of(queue(Operation.DESCRIBE, named.apply(declare.queue()))) : of(declare);
+            case ClientMethod.QueueDelete delete -> List.of(queue(Operation.DELETE, named.apply(delete.queue())));
+            case ClientMethod.QueuePurge purge -> List.of(queue(Operation.READ, named.apply(purge.queue())));
+            case ClientMethod.Consume consume -> List.of(queue(Operation.READ, named.apply(consume.queue())));
+            case ClientMethod.Get get -> List.of(queue(Operation.READ, named.apply(get.queue())));
+            case ClientMethod.Publish publish ->
+                publish.exchange().isEmpty()
+                        ? List.of() // by the message's routing keys, which its properties may have, too
+                        : List.of(exchange(Operation.WRITE, publish.exchange()));
+            case ClientMethod.ExchangeDeclare declare -> {
+                List<Right> rights = new ArrayList<>();
+                rights.add(exchange(declare.passive() ? Operation.DESCRIBE : Operation.CREATE, declare.exchange()));
+                if (declare.arguments().get(ALTERNATE_EXCHANGE) instanceof String other && !declare.passive()) {
+                    rights.add(exchange(Operation.WRITE, other));
+                }
+                yield rights;
             }
-            return rights;
-        } else if (method instanceof ClientMethod.ExchangeDelete delete) {
-            return List.of(exchange(Operation.DELETE, delete.exchange()));
-        } else if (method instanceof ClientMethod.Bind bind) {
-            return List.of(
-                    bind.isQueue()
-                            ? queue(Operation.WRITE, named.apply(bind.destination()))
-                            : exchange(Operation.WRITE, bind.destination()),
-                    exchange(Operation.READ, bind.source()));
-        }
-        return List.of();
+            case ClientMethod.ExchangeDelete delete -> List.of(exchange(Operation.DELETE, delete.exchange()));
+            case ClientMethod.Bind bind ->
+                List.of(
+                        bind.isQueue()
+                                ? queue(Operation.WRITE, named.apply(bind.destination()))
+                                : exchange(Operation.WRITE, bind.destination()),
+                        exchange(Operation.READ, bind.source()));
+            default -> List.of();
+        };
     }
 
     private static List<Right> of(ClientMethod.QueueDeclare declare) {
@@ -122,21 +119,19 @@ public final class Rights {
 
     /** Returns what a method changes; null: nothing. */
     private static @Nullable String detail(ClientMethod method) {
-        if (method instanceof ClientMethod.QueueDeclare declare && !declare.passive()) {
-            return "queue.declare" + targets(declare.arguments());
-        } else if (method instanceof ClientMethod.ExchangeDeclare declare && !declare.passive()) {
-            return "exchange.declare" + targets(declare.arguments());
-        } else if (method instanceof ClientMethod.QueueDelete) {
-            return "queue.delete";
-        } else if (method instanceof ClientMethod.ExchangeDelete) {
-            return "exchange.delete";
-        } else if (method instanceof ClientMethod.QueuePurge) {
-            return "queue.purge";
-        } else if (method instanceof ClientMethod.Bind bind) {
-            return (bind.isQueue() ? "queue" : "exchange") + (bind.isAdded() ? ".bind" : ".unbind") + " source="
-                    + bind.source() + " routing-key=" + bind.routingKey();
-        }
-        return null;
+        return switch (method) {
+            case ClientMethod.QueueDeclare declare
+            when !declare.passive() -> "queue.declare" + targets(declare.arguments());
+            case ClientMethod.ExchangeDeclare declare
+            when !declare.passive() -> "exchange.declare" + targets(declare.arguments());
+            case ClientMethod.QueueDelete _ -> "queue.delete";
+            case ClientMethod.ExchangeDelete _ -> "exchange.delete";
+            case ClientMethod.QueuePurge _ -> "queue.purge";
+            case ClientMethod.Bind bind ->
+                (bind.isQueue() ? "queue" : "exchange") + (bind.isAdded() ? ".bind" : ".unbind") + " source="
+                        + bind.source() + " routing-key=" + bind.routingKey();
+            default -> null;
+        };
     }
 
     /** Returns the arguments that send messages elsewhere. */
@@ -181,7 +176,7 @@ public final class Rights {
      */
     public static void check(Caller caller, List<Right> rights) {
         for (Right right : rights) {
-            var unused = change(caller, right);
+            var _ = change(caller, right);
         }
     }
 

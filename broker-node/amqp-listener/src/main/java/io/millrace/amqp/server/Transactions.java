@@ -15,25 +15,34 @@ import java.util.concurrent.CompletableFuture;
 record Transactions(AmqpConnection connection, int channel, Publishes publishes, HeldMessages messages) {
     /** Returns whether the method belongs here. */
     boolean receive(AmqpFrame.OfMethod called) {
-        if (called.method() instanceof ClientMethod.TxSelect) {
-            publishes.selectTransactions();
-            messages.selectTransactions();
-            connection.send(channel, ServerMethod.txSelectOk());
-        } else if (called.method() instanceof ClientMethod.TxCommit) {
-            check();
-            CompletableFuture<Void> committed = publishes.commit().thenCompose(stored -> {
-                messages.commit();
-                return messages.settled();
-            });
-            connection.await(
-                    channel, called.id(), "", committed, done -> connection.send(channel, ServerMethod.txCommitOk()));
-        } else if (called.method() instanceof ClientMethod.TxRollback) {
-            check();
-            publishes.rollback();
-            messages.rollback();
-            connection.send(channel, ServerMethod.txRollbackOk());
-        } else {
-            return false;
+        switch (called.method()) {
+            case ClientMethod.TxSelect _ -> {
+                publishes.selectTransactions();
+                messages.selectTransactions();
+                connection.send(channel, ServerMethod.txSelectOk());
+            }
+            case ClientMethod.TxCommit _ -> {
+                check();
+                CompletableFuture<Void> committed = publishes.commit().thenCompose(stored -> {
+                    messages.commit();
+                    return messages.settled();
+                });
+                connection.await(
+                        channel,
+                        called.id(),
+                        "",
+                        committed,
+                        done -> connection.send(channel, ServerMethod.txCommitOk()));
+            }
+            case ClientMethod.TxRollback _ -> {
+                check();
+                publishes.rollback();
+                messages.rollback();
+                connection.send(channel, ServerMethod.txRollbackOk());
+            }
+            default -> {
+                return false;
+            }
         }
         return true;
     }

@@ -30,7 +30,7 @@ final class Turns {
         if (!isPlanned && !waiting.isEmpty()) {
             isPlanned = true;
             // Unlike execute(), this lets the loop poll its sockets first.
-            var unused = loop.schedule(this::next, 0, TimeUnit.NANOSECONDS);
+            var _ = loop.schedule(this::next, 0, TimeUnit.NANOSECONDS);
         }
     }
 

@@ -266,7 +266,7 @@ public final class AmqpExchanges {
      */
     public ExchangeEntry checkDeclare(ClientMethod.ExchangeDeclare wanted, @Nullable ExchangeEntry known) {
         String name = wanted.exchange();
-        var unused = ExchangeKind.of(wanted.type(), wanted.arguments());
+        var _ = ExchangeKind.of(wanted.type(), wanted.arguments());
         checkNotDefault(name);
         ExchangeEntry entry = new ExchangeEntry(
                 name,

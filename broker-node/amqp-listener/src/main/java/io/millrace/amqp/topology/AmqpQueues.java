@@ -182,7 +182,7 @@ public final class AmqpQueues {
     private void storeDeclarer(AmqpQueue queue, Caller declarer) {
         if (lacksDeclarer(queue)) {
             Map<String, String> added = Map.of(QueueConfig.DECLARER, RouteAuthors.declarer(declarer));
-            var unused = core.metadata()
+            var _ = core.metadata()
                     .topics()
                     .alter(queue.topic().id(), new TopicChanges.Settings(Map.of(), Set.of(), added, Set.of()));
         }
@@ -333,7 +333,7 @@ public final class AmqpQueues {
 
     /** Begins {@link #deleteIf}. */
     void deleteLater(AmqpQueue queue, Predicate<AmqpQueue> isStillWanted) {
-        var unused = deleteIf(queue, isStillWanted);
+        var _ = deleteIf(queue, isStillWanted);
     }
 
     /**
@@ -357,7 +357,7 @@ public final class AmqpQueues {
      * @param change gets the queue's current metadata, and may block
      */
     void changeLater(AmqpQueue queue, Consumer<AmqpQueue> change) {
-        var unused = later(
+        var _ = later(
                 queue,
                 "update",
                 now -> run(() -> {
@@ -419,7 +419,7 @@ public final class AmqpQueues {
     /** @param work does not block */
     private <T> CompletableFuture<T> inTurn(QualifiedName name, Supplier<CompletableFuture<T>> work) {
         CompletableFuture<T> mine = new CompletableFuture<>();
-        var unused = after(turns.put(name, mine)).thenCompose(any -> work.get()).whenComplete((result, failure) -> {
+        var _ = after(turns.put(name, mine)).thenCompose(any -> work.get()).whenComplete((result, failure) -> {
             turns.remove(name, mine);
             if (failure == null) {
                 mine.complete(result);

@@ -81,8 +81,7 @@ final class AutoDeletes {
     }
 
     private void alter(AmqpQueue queue, Map<String, String> set, Set<String> reset) {
-        var unused =
-                metadata.topics().alter(queue.topic().id(), new TopicChanges.Settings(Map.of(), Set.of(), set, reset));
+        var _ = metadata.topics().alter(queue.topic().id(), new TopicChanges.Settings(Map.of(), Set.of(), set, reset));
     }
 
     private boolean isMarked(AmqpQueue queue) {
@@ -131,7 +130,7 @@ final class AutoDeletes {
     private void look(AmqpQueue queue) {
         UUID id = queue.entry().id();
         long since = consumedNanos.computeIfAbsent(id, any -> nanos.getAsLong());
-        var unused = operations.localState(queue).thenAccept(standing -> {
+        var _ = operations.localState(queue).thenAccept(standing -> {
             if (standing.consumers() > 0) {
                 consumedNanos.replace(id, nanos.getAsLong());
             } else if (nanos.getAsLong() - since > PATIENCE.toNanos() && !queues.isChanging(queue)) {

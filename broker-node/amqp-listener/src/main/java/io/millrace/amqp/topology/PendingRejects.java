@@ -17,7 +17,7 @@ final class PendingRejects {
     /** @param stored completes when the rejects are stored or given up */
     synchronized void add(UUID queue, CompletableFuture<?> stored) {
         byQueue.put(queue, stored);
-        var unused = stored.thenRun(() -> remove(queue, stored));
+        var _ = stored.thenRun(() -> remove(queue, stored));
     }
 
     private synchronized void remove(UUID queue, CompletableFuture<?> stored) {

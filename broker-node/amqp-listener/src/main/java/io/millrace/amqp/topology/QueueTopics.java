@@ -128,7 +128,7 @@ final class QueueTopics {
     void applyLimits(AmqpQueue queue) {
         try {
             if (queue.hasDeadLetters()) {
-                var unused = operations.status(queue);
+                var _ = operations.status(queue);
             }
         } catch (FaultException e) {
             if (operations.exists(queue)) {

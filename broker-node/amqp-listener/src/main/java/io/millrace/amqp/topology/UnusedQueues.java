@@ -76,7 +76,7 @@ public final class UnusedQueues {
                 (any, known) -> known != null && known.expiresMillis() == expiresMillis
                         ? known
                         : new Use(nanos.getAsLong(), expiresMillis));
-        var unused = operations.localState(queue).thenAccept(state -> {
+        var _ = operations.localState(queue).thenAccept(state -> {
             if (state.reason() != QueueReason.NO_WORKERS) {
                 used(id);
             } else if (nanos.getAsLong() - last.nanos() > TimeUnit.MILLISECONDS.toNanos(expiresMillis)

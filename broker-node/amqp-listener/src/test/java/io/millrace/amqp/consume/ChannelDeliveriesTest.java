@@ -250,7 +250,7 @@ final class ChannelDeliveriesTest {
 
     @Test
     void aGetRequestsTheCountIfItsStreamEndsAfterTheMessage() {
-        var unused = channel.get(QUEUE, true);
+        var _ = channel.get(QUEUE, true);
         host.stream().joined();
         deliver(host.stream(), 0, 1);
         host.stream().end(BROKEN);

@@ -68,6 +68,7 @@ final class DeliveryChecker {
         return !reference.policy().isQuorum() && cancelled.contains(message.holder);
     }
 
+    @SuppressWarnings("ReferenceEquality") // compares identity on purpose
     Held delivered(ModelConsumer consumer, long offset, int attempt) {
         ModelMessage message = reference.message(offset);
         simulation.log(consumer, "receives", message, "attempt", attempt);

@@ -15,7 +15,7 @@ class DeliveryModelTest {
     @Seeds(50)
     @AlsoNightly
     void deliveryKeepsItsInvariants(long seed) {
-        var unused = Scenario.run(seed);
+        var _ = Scenario.run(seed);
     }
 
     @Test

@@ -94,7 +94,7 @@ final class ModelChannel extends SimulatedConnection implements ModelClient {
     private void call(String method, CompletableFuture<?> reply, Runnable then) {
         simulation.log(this, "sends", method);
         awaited = method;
-        var unused = reply.whenComplete((result, failure) -> {
+        var _ = reply.whenComplete((result, failure) -> {
             simulation.check(failure == null, Invariant.NO_ERROR, method, "fails with", String.valueOf(failure));
             if (method.equals(awaited)) {
                 simulation.log(this, "has the reply to", method);
@@ -115,7 +115,7 @@ final class ModelChannel extends SimulatedConnection implements ModelClient {
         consumers.put(consumer.tag(), consumer);
         queue.checker().consumers().add(consumer);
         simulation.log(consumer, "has prefetch", isAcked ? prefetch : "no_ack", "and priority", priority);
-        var unused = deliveries.qos(prefetch, false);
+        var _ = deliveries.qos(prefetch, false);
         call(
                 "consume",
                 deliveries.consume(new ConsumerSpec(consumer.tag(), queue.declared(), isAcked, priority, false)),
@@ -191,6 +191,7 @@ final class ModelChannel extends SimulatedConnection implements ModelClient {
                 .sum();
     }
 
+    @SuppressWarnings("ReferenceEquality") // compares identity on purpose
     private void receive(Receiver receiver, long tag, DeliveredMessage message, WriteListener listener) {
         Held held = receiver.queue()
                 .checker()

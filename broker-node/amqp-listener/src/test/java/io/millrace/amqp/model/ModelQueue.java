@@ -144,7 +144,7 @@ record ModelQueue(
         }
         SimulatedReplica leader = log.leader();
         if (leader != null) {
-            var unused = leader.shard().append(partition(), batch.build(Compression.NONE), Long.MAX_VALUE);
+            var _ = leader.shard().append(partition(), batch.build(Compression.NONE), Long.MAX_VALUE);
         }
     }
 
@@ -185,7 +185,7 @@ record ModelQueue(
     void order(QueueChange change) {
         SimulatedReplica leader = log.leader();
         if (leader != null) {
-            var unused = leader.shard()
+            var _ = leader.shard()
                     .execute(
                             new ShardCommand.OnQueue(
                                     partition(), declared().entry().id(), change),

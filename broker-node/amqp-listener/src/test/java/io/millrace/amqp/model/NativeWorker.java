@@ -54,7 +54,7 @@ final class NativeWorker implements ModelClient, ModelConsumer {
         this.connection = new Connection();
         queue.checker().consumers().add(this);
         route.listen(() -> thread.execute(this::followLeader));
-        var unused = thread.scheduleWithFixedDelay(this::extend, EXTEND_MILLIS, EXTEND_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = thread.scheduleWithFixedDelay(this::extend, EXTEND_MILLIS, EXTEND_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private final class Connection implements WorkerListener {
@@ -98,7 +98,7 @@ final class NativeWorker implements ModelClient, ModelConsumer {
     }
 
     private void later(Runnable task) {
-        var unused = thread.schedule(task, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = thread.schedule(task, RETRY_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private void followLeader() {

@@ -111,7 +111,7 @@ final class Scenario {
 
     private static String failure(long seed, Consumer<Scenario> script) {
         try {
-            var unused = run(seed, script);
+            var _ = run(seed, script);
             return "";
         } catch (AssertionError e) {
             return String.valueOf(e.getMessage());

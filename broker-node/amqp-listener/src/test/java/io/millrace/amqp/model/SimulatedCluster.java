@@ -140,7 +140,7 @@ final class SimulatedCluster {
         if (leader != null) {
             simulation.log(broker(leader.broker()), "suspends", queue);
             QueueDispatch dispatch = broker(leader.broker()).dispatch();
-            var unused = dispatch.suspend(queue.shard());
+            var _ = dispatch.suspend(queue.shard());
             simulation.run(20 * MILLIS);
             if (simulation.chance(80)) {
                 changeLeader(queue);

@@ -90,7 +90,7 @@ final class BatchSenderTest {
             known.add(next);
             next += header.recordCount();
             if (known.size() > BatchSender.MAX_IN_FLIGHT) {
-                known.remove(0);
+                known.removeFirst();
             }
             return null;
         }

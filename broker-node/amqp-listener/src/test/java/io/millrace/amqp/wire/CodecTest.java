@@ -337,7 +337,7 @@ final class CodecTest {
             try {
                 AmqpFrame frame = new AmqpFrameReader(MAX_FRAME).next(in);
                 if (frame instanceof AmqpFrame.OfHeader header) {
-                    var unused = Properties.read(header.properties());
+                    var _ = Properties.read(header.properties());
                 }
             } catch (AmqpException e) {
                 refused++;

@@ -237,7 +237,7 @@ public final class Balancer {
                     removable,
                     Comparator.<Integer>comparingInt(shard -> -leads.count(leader.apply(shard)))
                             .thenComparingDouble(shard -> seen.load(shard).shareOf(total)));
-            removable.remove(next);
+            removable.remove(/* element */ next);
             leads.remove(leader.apply(next));
             actions.add(new Action.RetireShard(next));
         }

@@ -54,7 +54,7 @@ public final class Imports {
     void throttle(long bytes) {
         turns.lock();
         try {
-            var unused = pace.take(Ints.saturatedCast(bytes));
+            var _ = pace.take(Ints.saturatedCast(bytes));
         } finally {
             turns.unlock();
         }

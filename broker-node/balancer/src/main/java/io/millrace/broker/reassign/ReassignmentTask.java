@@ -172,7 +172,7 @@ final class ReassignmentTask {
     /** Blocks until an event has happened, or until the timeout. */
     private void await(CompletableFuture<?> event, long timeoutNanos) {
         try {
-            var unused = services.router().clock().await(event, timeoutNanos);
+            var _ = services.router().clock().await(event, timeoutNanos);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt(); // The next call fails, and ends the task.
         }

@@ -259,25 +259,22 @@ final class BalancedCluster {
     }
 
     private Outcome outcome(Action action) {
-        if (action instanceof Action.AddShard add) {
-            return ShardChanges.add(image, add.shard(), add.replicas());
-        } else if (action instanceof Action.RetireShard retire) {
-            return ShardChanges.retire(image, retire.shard());
-        } else if (action instanceof Action.KeepShard keep) {
-            return ShardChanges.activate(image, keep.shard());
-        } else if (action instanceof Action.RemoveShard remove) {
-            return ShardChanges.remove(image, remove.shard());
-        } else if (action instanceof Action.Place place) {
-            ClusterImage after =
-                    PlacementUpdate.of(image).withReplicas(place.replicas()).result();
-            Move.between(image, after)
-                    .forEach(move -> copiedBytes +=
-                            load(move.shard()).bytes() * move.to().size());
-            return Outcome.changed(after);
-        } else if (action instanceof Action.Cancel cancel) {
-            return ReassignmentChanges.cancel(image, cancel.reassignment(), cancel.cause());
-        }
-        return ReassignmentChanges.begin(image, ((Action.Begin) action).request());
+        return switch (action) {
+            case Action.AddShard add -> ShardChanges.add(image, add.shard(), add.replicas());
+            case Action.RetireShard retire -> ShardChanges.retire(image, retire.shard());
+            case Action.KeepShard keep -> ShardChanges.activate(image, keep.shard());
+            case Action.RemoveShard remove -> ShardChanges.remove(image, remove.shard());
+            case Action.Place place -> {
+                ClusterImage after =
+                        PlacementUpdate.of(image).withReplicas(place.replicas()).result();
+                Move.between(image, after)
+                        .forEach(move -> copiedBytes +=
+                                load(move.shard()).bytes() * move.to().size());
+                yield Outcome.changed(after);
+            }
+            case Action.Cancel cancel -> ReassignmentChanges.cancel(image, cancel.reassignment(), cancel.cause());
+            case Action.Begin begin -> ReassignmentChanges.begin(image, begin.request());
+        };
     }
 
     static long cpuNanos() {

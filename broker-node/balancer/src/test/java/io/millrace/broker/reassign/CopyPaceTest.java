@@ -47,7 +47,7 @@ class CopyPaceTest {
         assertThat(pause).isEqualTo(100_000_000 / 13);
 
         // A near target that is slow under load still gets one at a time.
-        var unused = pace.imported(CopyPace.SMALL_BYTES, 4_000_000, 0, true);
+        var _ = pace.imported(CopyPace.SMALL_BYTES, 4_000_000, 0, true);
         assertThat(pace.imported(CopyPace.SMALL_BYTES, 66_000_000, 0, false)).isEqualTo(100_000_000);
         assertThat(pace.maxInFlight()).isEqualTo(1);
     }

@@ -149,7 +149,7 @@ class ImportWindowTest {
                 continue;
             }
             try {
-                var unused = window.awaitOldest(0);
+                var _ = window.awaitOldest(0);
             } catch (FaultException e) {
                 assertThat(e.fault().code()).isNotEqualTo(ErrorCode.FENCED);
             }

@@ -325,7 +325,7 @@ public final class ReplicaCopies implements AutoCloseable {
                 awaitGoingOn(next, checkpoint.manifest().mark().raftIndex());
             } else {
                 LOG.info("Shard {} no longer needs to be copied", shard);
-                var unused = download.discard();
+                var _ = download.discard();
             }
             return true;
         } finally {
@@ -395,7 +395,7 @@ public final class ReplicaCopies implements AutoCloseable {
             if (wanted.isForgotten(shard, TIDY_NANOS)
                     && Files.isDirectory(shards.paths(shard).incoming())) {
                 LOG.info("Shard {} no longer needs to be copied", shard);
-                var unused = new CheckpointDownload(
+                var _ = new CheckpointDownload(
                                 shard, shards.paths(shard), reserveBytes, DiskFiles.direct(), given(shard))
                         .discard();
             }

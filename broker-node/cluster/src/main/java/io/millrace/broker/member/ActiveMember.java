@@ -286,7 +286,7 @@ public final class ActiveMember implements AutoCloseable {
                 logNanos = now + LOG_INTERVAL.toNanos();
             }
             try {
-                var unused = view.await(view.image().version() + 1, now + FORMATS_PAUSE.toNanos(), nanos::getAsLong);
+                var _ = view.await(view.image().version() + 1, now + FORMATS_PAUSE.toNanos(), nanos::getAsLong);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw Faults.failed(ErrorCode.CANCELLED, "", "Startup was interrupted.", e);
@@ -378,7 +378,7 @@ public final class ActiveMember implements AutoCloseable {
                             + " unreachable; will retry. If the other brokers have new addresses, list them in"
                             + " cluster.seeds, and restart this broker.",
                     entry.id());
-            var unused = started.outcome().thenAccept(refusal -> refusal.ifPresent(onRefusal));
+            var _ = started.outcome().thenAccept(refusal -> refusal.ifPresent(onRefusal));
         } catch (ExecutionException e) {
             throw new IllegalStateException("broker registration failed unexpectedly", e);
         } catch (InterruptedException e) {

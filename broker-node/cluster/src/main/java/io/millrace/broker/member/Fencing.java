@@ -65,7 +65,7 @@ public final class Fencing {
         CompletableFuture<?>[] answers = addresses.stream()
                 .map(address -> CompletableFuture.runAsync(
                         () -> {
-                            var unused = membership.peers().hello(address, ANSWER_NANOS);
+                            var _ = membership.peers().hello(address, ANSWER_NANOS);
                         },
                         executor))
                 .toArray(CompletableFuture<?>[]::new);
@@ -75,7 +75,7 @@ public final class Fencing {
 
     /** Calls the listener once if a broker refuses this broker's directory, now or later. */
     public void whenRefused(Consumer<Fault> listener) {
-        var unused = refusal.thenAccept(listener);
+        var _ = refusal.thenAccept(listener);
     }
 
     /**
@@ -86,7 +86,7 @@ public final class Fencing {
         lostDirectories.forEach((id, incarnation) -> {
             BrokerEntry broker = metadata.image().brokers().get(id);
             if (broker != null && broker.incarnation() == incarnation && broker.state() != BrokerEntry.State.REMOVED) {
-                var unused = metadata.brokers().register(RecoveryChanges.withoutDirectory(broker));
+                var _ = metadata.brokers().register(RecoveryChanges.withoutDirectory(broker));
                 LOG.warn("Fenced the lost broker {}; it can return only with an empty data directory", id);
             }
         });

@@ -104,8 +104,7 @@ final class LeaderBalance {
                                 .findFirst());
                 if (target.isPresent()) {
                     since.put(shard.id(), now);
-                    var unused =
-                            transfer(shard.id(), target.get(), TRANSFER_MILLIS).join();
+                    var _ = transfer(shard.id(), target.get(), TRANSFER_MILLIS).join();
                     return;
                 }
             }

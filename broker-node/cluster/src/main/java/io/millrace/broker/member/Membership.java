@@ -152,7 +152,7 @@ public final class Membership implements AutoCloseable {
             }
             ReleaseCheck releases =
                     new ReleaseCheck(me.peer().broker(), book, view::image, peers, executor, nanos::getAsLong);
-            var unused = releases.run();
+            var _ = releases.run();
             LeaderTable leaders = new LeaderTable();
             SilentBrokers silent = new SilentBrokers(executor);
             silent.listen(peers::silent);

@@ -238,7 +238,7 @@ final class PlacementLoop implements Controller {
                 .addAllPlacement(step.placement())
                 .addAllSources(step.sources())
                 .setRaftIndex(step.raftIndex())));
-        var unused = CompletableFuture.completedFuture(request.build())
+        var _ = CompletableFuture.completedFuture(request.build())
                 .thenCompose(built -> brokers()
                         .send(
                                 brokers.scope(executor, Duration.ofNanos(VERIFY_NANOS)),

@@ -140,7 +140,7 @@ final class Registration implements AutoCloseable {
         if (leaders.broker(ShardEntry.METADATA_SHARD) == LeaderTable.UNKNOWN) {
             return;
         }
-        var unused = releases.run(); // Other members may have started since the last check.
+        var _ = releases.run(); // Other members may have started since the last check.
         BrokerEntry before = metadata.image().brokers().get(entry.id());
         Peer old = before == null || before.incarnation() == entry.incarnation() ? null : before.peer();
         // A new data directory must not replace a broker that still runs.

@@ -167,6 +167,6 @@ record ReplicaCalls(
     }
 
     private void await(CompletableFuture<?> change, int shard, long deadlineNanos) {
-        var unused = Waiting.await(change, "shard/" + shard, deadlineNanos, nanos);
+        var _ = Waiting.await(change, "shard/" + shard, deadlineNanos, nanos);
     }
 }

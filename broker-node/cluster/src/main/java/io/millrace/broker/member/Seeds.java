@@ -111,7 +111,7 @@ record Seeds(
 
     private void pause() {
         try {
-            var unused = clock.await(new CompletableFuture<>(), PAUSE_NANOS);
+            var _ = clock.await(new CompletableFuture<>(), PAUSE_NANOS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw Faults.failed(ErrorCode.CANCELLED, "", "Startup was interrupted.", e);

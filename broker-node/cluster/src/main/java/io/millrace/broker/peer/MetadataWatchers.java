@@ -266,7 +266,7 @@ final class MetadataWatchers {
             lock.unlock();
         }
         if (needsTimer) {
-            var unused = clock.after(ChangeWaits.TICK_NANOS).thenRun(this::tick);
+            var _ = clock.after(ChangeWaits.TICK_NANOS).thenRun(this::tick);
         }
         ended.forEach(shown -> shown.complete(true));
     }

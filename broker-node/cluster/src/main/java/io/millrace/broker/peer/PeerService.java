@@ -80,7 +80,7 @@ final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
     }
 
     private <A> void answer(StreamObserver<A> responses, Supplier<CompletableFuture<A>> call) {
-        var unused = CompletableFuture.completedFuture(call)
+        var _ = CompletableFuture.completedFuture(call)
                 .thenCompose(Supplier::get)
                 .whenComplete((response, failure) -> {
                     if (failure == null) {

@@ -171,7 +171,7 @@ public record RemoteCheckpoint(int broker, int shard, Calls calls, ByteString id
     @Override
     public void close() {
         try {
-            var unused = call(
+            var _ = call(
                     broker,
                     calls,
                     stub -> stub.endCheckpoint(EndCheckpointRequest.newBuilder()

@@ -26,7 +26,7 @@ final class RecordDamage implements ScanVisitor {
     /** Reads all records of a data shard, and adds their damage to its report. Changes no file. */
     static void check(StoppedReplica replica, SurvivingReplica.Builder report) {
         try {
-            var unused = new ReplicaScan(replica.shard().stored()).advance(new RecordDamage(report));
+            var _ = new ReplicaScan(replica.shard().stored()).advance(new RecordDamage(report));
         } catch (StorageException | FaultException e) {
             report.setDamagedRanges(report.getDamagedRanges() + 1);
         }

@@ -63,7 +63,7 @@ class IsolationTest {
     void anElectionAfterAFrozenLeaderHasNoEffect() {
         silent = Set.of(2);
         led = Set.of(2);
-        var unused = after(Isolation.PATIENCE.minusNanos(1));
+        var _ = after(Isolation.PATIENCE.minusNanos(1));
         assertThat(isolation.shouldLeave(false)).isFalse();
         assertThat(isolation.declinesLeadership()).isTrue();
 
@@ -89,11 +89,11 @@ class IsolationTest {
         silent = Set.of(2);
         led = Set.of(0, 2);
         leadsAny = true;
-        var unused = after(Isolation.LONG_PATIENCE.minusNanos(1));
+        var _ = after(Isolation.LONG_PATIENCE.minusNanos(1));
         assertThat(isolation.shouldLeave(false)).isTrue();
         assertThat(isolation.shouldLeave(true)).isFalse();
 
-        unused = after(Duration.ofNanos(1));
+        var _ = after(Duration.ofNanos(1));
         assertThat(isolation.shouldLeave(true)).isTrue();
     }
 
@@ -116,7 +116,7 @@ class IsolationTest {
         assertThat(isolation.declinesLeadership()).isTrue();
 
         stopped = Set.of();
-        var unused = after(Duration.ZERO);
+        var _ = after(Duration.ZERO);
         assertThat(isolation.declinesLeadership()).isFalse();
     }
 
@@ -178,7 +178,7 @@ class IsolationTest {
     @Test
     void aBrokerIsOutdatedAndStrandedOnlyWhileOthersCanReplaceIt() {
         led = Set.of(1, 2);
-        var unused = after(Isolation.METADATA_PATIENCE);
+        var _ = after(Isolation.METADATA_PATIENCE);
         assertThat(isolation.shouldWithdraw()).isTrue();
         assertWithdrawn(false);
 
@@ -191,7 +191,7 @@ class IsolationTest {
         assertThat(isolation.reach(true)).isEqualTo(Reach.FULL);
 
         led = Set.of(0, 1, 2);
-        unused = after(Duration.ZERO);
+        var _ = after(Duration.ZERO);
         assertWithdrawn(false);
         // A transfer can end after the metadata has returned.
         isolation.withdrew(true);
@@ -213,14 +213,14 @@ class IsolationTest {
     void leadershipReturnsWhenTheSilenceEndsOrAfterALimit() {
         silent = Set.of(2);
         isolation.leadershipLeft();
-        var unused = after(Isolation.MAX_DECLINE.minusNanos(1));
+        var _ = after(Isolation.MAX_DECLINE.minusNanos(1));
         assertThat(isolation.declinesLeadership()).isTrue();
-        unused = after(Duration.ofNanos(1));
+        var _ = after(Duration.ofNanos(1));
         assertThat(isolation.declinesLeadership()).isFalse();
 
         isolation.leadershipLeft();
         silent = Set.of();
-        unused = after(Duration.ZERO);
+        var _ = after(Duration.ZERO);
         assertThat(isolation.declinesLeadership()).isFalse();
     }
 }

@@ -174,7 +174,7 @@ final class ModelBroker implements Introduction {
     private void queryAllIfLeading() {
         for (int broker : view.image().brokers().keySet()) {
             if (leads() && broker != id) {
-                var unused = calls.call(
+                var _ = calls.call(
                         broker,
                         PeerServiceGrpc.getStatusMethod(),
                         StatusRequest.getDefaultInstance(),

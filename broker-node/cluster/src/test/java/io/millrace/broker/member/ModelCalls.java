@@ -88,7 +88,7 @@ final class ModelCalls implements Discovery, PeerTransport {
     public MetadataStream watch(int broker, MetadataStream stream) {
         stream.begin(new IgnoredRequests());
         long deadlineNanos = node.getAsLong() + TIMEOUT.toNanos();
-        var unused = sendTo(broker, PeerServiceGrpc.getWatchMetadataMethod(), deadlineNanos, receiver -> receiver)
+        var _ = sendTo(broker, PeerServiceGrpc.getWatchMetadataMethod(), deadlineNanos, receiver -> receiver)
                 .whenComplete((leader, failure) -> {
                     if (failure == null) {
                         model.simulation.after(0, () -> deliver(leader, stream, Long.MIN_VALUE));

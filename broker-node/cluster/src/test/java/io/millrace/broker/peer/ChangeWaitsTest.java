@@ -69,7 +69,7 @@ final class ChangeWaitsTest {
 
     @Test
     void aBrokerThatHasRecoveredIsAwaitedAgain() {
-        var unused = ticksOf(1);
+        var _ = ticksOf(1);
         waits.confirmed(2, 1, DELAY_NANOS);
         assertThat(ticksOf(2)).as("it has caught up").isEqualTo(FREE_TICKS);
 

@@ -81,7 +81,7 @@ final class RecoveryPlannerTest {
     private static PartitionIndex sourceIndex;
     private static PartitionIndex targetIndex;
 
-    private enum MetadataStage {
+    enum MetadataStage {
         BEFORE,
         OPEN,
         COMMITTED,
@@ -320,7 +320,7 @@ final class RecoveryPlannerTest {
                 PartitionIndex.Transaction target = targetIndex.begin()) {
             fill(source, SourceStage.DELETED, target, TargetStage.COMPLETE);
             PartitionRow.create(source, partition(source, 0, END + 5));
-            var unused = recover(
+            var _ = recover(
                     input(
                             List.of(2, 3, 4, 5),
                             first(image(MetadataStage.OPEN), described(1, source), described(2, target))),
@@ -414,7 +414,7 @@ final class RecoveryPlannerTest {
                     Partition.fresh(
                             new ShardCommand.NewPartition(mirror, 0, 0, WriteMode.MIRROR, 1),
                             ShardRow.takeHandle(rows)));
-            var unused = QueueCommands.apply(before.handle(), queue, new QueueChange.Attach(true), 0, END, 0, rows);
+            var _ = QueueCommands.apply(before.handle(), queue, new QueueChange.Attach(true), 0, END, 0, rows);
             UUID caughtUp = new UUID(5, 5);
             UUID behind = new UUID(6, 6);
             PositionRow.create(rows, before.handle(), caughtUp, committed(END, MOVED_BASE));

@@ -33,7 +33,7 @@ public record LeaderWait(Partitions partitions, Executor executor, long longestM
         };
         partitions.listen(check);
         check.run(); // a leader may have been elected before the listener was added
-        var unused = news.completeOnTimeout(null, Math.min(maxWaitMillis, longestMillis), TimeUnit.MILLISECONDS)
+        var _ = news.completeOnTimeout(null, Math.min(maxWaitMillis, longestMillis), TimeUnit.MILLISECONDS)
                 .thenRunAsync(
                         () -> {
                             partitions.unlisten(check);

@@ -97,7 +97,7 @@ final class PendingBlocks {
         List<CompletableFuture<?>> ends = new ArrayList<>();
         loads.values().forEach(load -> ends.add(load.attempt()));
         ends.add(closed); // its completion removes the callback from the loads
-        var unused = CompletableFuture.anyOf(ends.toArray(CompletableFuture<?>[]::new))
+        var _ = CompletableFuture.anyOf(ends.toArray(CompletableFuture<?>[]::new))
                 .thenRun(() -> {
                     if (!closed.isDone()) {
                         onEnd.run();

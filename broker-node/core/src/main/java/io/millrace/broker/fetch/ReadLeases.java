@@ -108,7 +108,7 @@ public final class ReadLeases {
 
     private void call(int leader, RenewReadLeasesRequest request) {
         long sentNanos = nanos.getAsLong();
-        var unused = peers.send(
+        var _ = peers.send(
                         peers.scope(Runnable::run, Duration.ofNanos(REPORT_NANOS)),
                         leader,
                         PeerServiceGrpc.getRenewReadLeasesMethod(),

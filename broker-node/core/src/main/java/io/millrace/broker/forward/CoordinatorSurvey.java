@@ -64,7 +64,7 @@ public record CoordinatorSurvey(Router router, Partitions partitions, Forwarding
     private void awaitElections(long deadlineNanos) {
         long nowNanos = router.clock().getAsLong();
         long waitNanos = Math.min(MAX_ELECTION_WAIT.toNanos(), (deadlineNanos - nowNanos) / 2);
-        var unused = router.await(
+        var _ = router.await(
                 nowNanos + waitNanos,
                 scope -> router.byLeader(
                         scope,

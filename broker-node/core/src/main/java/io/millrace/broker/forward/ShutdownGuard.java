@@ -31,12 +31,12 @@ final class ShutdownGuard implements ClientInterceptor {
 
             @Override
             public void sendMessage(Q message) {
-                var unused = runUnlessCancelled(() -> delegate().sendMessage(message));
+                var _ = runUnlessCancelled(() -> delegate().sendMessage(message));
             }
 
             @Override
             public void halfClose() {
-                var unused = runUnlessCancelled(delegate()::halfClose);
+                var _ = runUnlessCancelled(delegate()::halfClose);
             }
         };
     }

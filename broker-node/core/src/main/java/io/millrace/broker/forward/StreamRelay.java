@@ -48,7 +48,7 @@ public final class StreamRelay<Q, A> {
 
     static <Q, A> StreamRelay<Q, A> begin(int broker, ClientCall<Q, A> call, Outcomes outcomes, Back<A> back) {
         StreamRelay<Q, A> relay = new StreamRelay<>(broker, outcomes, back);
-        var unused = ClientCalls.asyncBidiStreamingCall(call, relay.new Answers());
+        var _ = ClientCalls.asyncBidiStreamingCall(call, relay.new Answers());
         return relay;
     }
 

@@ -120,36 +120,36 @@ final class WorkRelay implements QueueDispatch.Session {
     }
 
     private void reserved(long id) {
-        var unused = send(WorkRequest.newBuilder()
+        var _ = send(WorkRequest.newBuilder()
                 .setReserved(WorkRequest.Reserved.newBuilder().setId(id)));
     }
 
     @Override
     public void credit(int messages, long bytes) {
-        var unused = send(WorkRequest.newBuilder()
+        var _ = send(WorkRequest.newBuilder()
                 .setCredit(WorkRequest.Credit.newBuilder().setMessages(messages).setBytes(bytes)));
     }
 
     @Override
     public void pinged(long number) {
-        var unused = send(
+        var _ = send(
                 WorkRequest.newBuilder().setPing(WorkRequest.Ping.newBuilder().setNumber(number)));
     }
 
     @Override
     public void drain() {
-        var unused = send(WorkRequest.newBuilder().setDrain(WorkRequest.Drain.getDefaultInstance()));
+        var _ = send(WorkRequest.newBuilder().setDrain(WorkRequest.Drain.getDefaultInstance()));
     }
 
     @Override
     public void cancel() {
-        var unused = send(
+        var _ = send(
                 WorkRequest.newBuilder().setDrain(WorkRequest.Drain.newBuilder().setCancel(true)));
     }
 
     @Override
     public void pull(int messages, long bytes) {
-        var unused = send(WorkRequest.newBuilder()
+        var _ = send(WorkRequest.newBuilder()
                 .setPull(WorkRequest.Pull.newBuilder().setMessages(messages).setBytes(bytes)));
     }
 

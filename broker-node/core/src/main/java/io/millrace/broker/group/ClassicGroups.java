@@ -230,7 +230,7 @@ public record ClassicGroups(
             long deadlineNanos) {
         Set<PartitionId> written = new HashSet<>();
         try {
-            var unused = commands.router().run(deadlineNanos, image -> {
+            var _ = commands.router().run(deadlineNanos, image -> {
                 requireCoordinator(group);
                 stored.stream()
                         .filter(one -> !written.contains(one.partition()))
@@ -305,7 +305,7 @@ public record ClassicGroups(
         check(caller, Operation.DESCRIBE, name);
         QualifiedName qualified = caller.qualify(name);
         Route home = new Route(partitions.home(qualified), partitions.image());
-        var unused = commands.router().await(deadlineNanos, scope -> partitions.readable(scope, home, isStable));
+        var _ = commands.router().await(deadlineNanos, scope -> partitions.readable(scope, home, isStable));
         Group group = partitions.shard(home.shard()).groups().get(qualified.key());
         if (group == null) {
             return List.of();

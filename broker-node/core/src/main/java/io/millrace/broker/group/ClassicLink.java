@@ -96,7 +96,7 @@ public final class ClassicLink {
         }
         CompletableFuture<Void> resumed = new CompletableFuture<>();
         try {
-            var unused = Waiting.await(frontEnd.suspend(name, resumed), GroupName.resource(name), deadlineNanos, nanos);
+            var _ = Waiting.await(frontEnd.suspend(name, resumed), GroupName.resource(name), deadlineNanos, nanos);
             return change.get();
         } finally {
             resumed.complete(null);

@@ -158,14 +158,14 @@ public record GroupAdmin(
     private void finishDeletion(HomeGroup known, long deadlineNanos) {
         UUID id = known.id();
         String resource = known.resource();
-        var unusedEnd = Waiting.await(coordinator.delete(id), resource, deadlineNanos, nanos);
+        var _ = Waiting.await(coordinator.delete(id), resource, deadlineNanos, nanos);
         // No position is created for a retired group, but one may be under way.
         completion.locked(known, deadlineNanos, () -> {});
         if (ShareGroups.isShare(classic.members(known, deadlineNanos))) {
             shares.deleteQueues(known.name(), deadlineNanos);
         }
 
-        var unused = commands.router().run(deadlineNanos, image -> {
+        var _ = commands.router().run(deadlineNanos, image -> {
             int home = image.homeShard(known.name());
             for (int shard : image.servingShards()) {
                 if (shard != home) {

@@ -296,7 +296,7 @@ public final class GroupCoordinator {
             for (Group group : home.groups().all()) {
                 if (group.state() == Group.State.LIVE
                         && home.groups().owners(group.id()).stream().anyMatch(one -> one.owner() != null)) {
-                    var unused = live(term, group);
+                    var _ = live(term, group);
                 }
             }
             return CompletableFuture.completedFuture(null);

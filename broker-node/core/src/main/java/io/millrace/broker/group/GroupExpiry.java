@@ -73,7 +73,7 @@ public final class GroupExpiry {
                 if (isDue && unchecked(home).isEmpty()) {
                     begin(home);
                 }
-                var unused = check(home, Integer.MAX_VALUE);
+                var _ = check(home, Integer.MAX_VALUE);
             }
         } finally {
             lock.unlock();

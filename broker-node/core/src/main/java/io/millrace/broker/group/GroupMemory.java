@@ -110,7 +110,7 @@ public final class GroupMemory {
             }
             waitingBytes += bytes;
         }
-        var unused = ended.whenComplete((value, failure) -> {
+        var _ = ended.whenComplete((value, failure) -> {
             synchronized (lock) {
                 waitingBytes -= bytes;
             }

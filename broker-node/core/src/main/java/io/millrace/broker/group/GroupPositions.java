@@ -79,7 +79,7 @@ record GroupPositions(ShardCommands commands, PositionCalls calls, Executor exec
             Consumer<List<PositionStanding>> then) {
         CallScope scope = commands.router().scope(executor, timeout);
         // The first attempt may read the disk, which the coordinator's thread must not wait for.
-        var unused = scope.start(() -> operation.apply(scope.withTimeout(timeout)))
+        var _ = scope.start(() -> operation.apply(scope.withTimeout(timeout)))
                 .exceptionally(failure -> {
                     LOG.debug("Failed to get the offsets of a group: {}", Waiting.faultOf(failure, ""));
                     return List.of();
@@ -213,8 +213,7 @@ record GroupPositions(ShardCommands commands, PositionCalls calls, Executor exec
                                         part -> commands.submitAt(
                                                 leader, new ShardCommand.DropPositions(group, part), resource))
                                 .thenApply(done -> Maps.toMap(some, id -> ItemResult.of(done)))));
-        var unused =
-                ItemResult.orThrow(Maps.filterKeys(results, id -> router.image().topic(id.topic()) != null));
+        var _ = ItemResult.orThrow(Maps.filterKeys(results, id -> router.image().topic(id.topic()) != null));
     }
 
     private static List<PositionStanding> ofFirst(Map<Integer, List<List<PositionStanding>>> byShard) {

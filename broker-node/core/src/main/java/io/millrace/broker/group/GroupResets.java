@@ -161,7 +161,7 @@ public record GroupResets(
                                 .name(),
                         one))
                 .sorted(Comparator.comparing(Reset::topic)
-                        .thenComparing(one -> one.standing().partition().number()))
+                        .thenComparingInt(one -> one.standing().partition().number()))
                 .toList();
     }
 

@@ -172,30 +172,30 @@ final class LiveGroup {
     }
 
     private void act(GroupAction action) {
-        if (action instanceof GroupAction.Message message) {
-            MemberListener line = lines.get(message.stream());
-            if (line != null) {
-                line.deliver(message);
+        switch (action) {
+            case GroupAction.Message message -> {
+                MemberListener line = lines.get(message.stream());
+                if (line != null) {
+                    line.deliver(message);
+                }
             }
-        } else if (action instanceof GroupAction.End end) {
-            MemberListener line = lines.remove(end.stream());
-            if (line != null) {
-                line.end();
+            case GroupAction.End end -> {
+                MemberListener line = lines.remove(end.stream());
+                if (line != null) {
+                    line.end();
+                }
             }
-        } else if (action instanceof GroupAction.WakeAt wake) {
-            tick.reschedule(wake.nanos() - thread.nanos());
-        } else if (action instanceof GroupAction.Propose proposal) {
-            propose(proposal);
-        } else if (action instanceof GroupAction.NoteInstance note) {
-            var unused = home.execute(
-                    new ShardCommand.NameInstance(
-                            group.id(),
-                            note.name(),
-                            note.member(),
-                            TimeUnit.NANOSECONDS.toMillis(note.sessionTimeoutNanos())),
-                    thread.deadline(PROPOSAL_NANOS));
-        } else {
-            throw new AssertionError("unhandled action: " + action);
+            case GroupAction.WakeAt wake -> tick.reschedule(wake.nanos() - thread.nanos());
+            case GroupAction.Propose proposal -> propose(proposal);
+            case GroupAction.NoteInstance note -> {
+                var _ = home.execute(
+                        new ShardCommand.NameInstance(
+                                group.id(),
+                                note.name(),
+                                note.member(),
+                                TimeUnit.NANOSECONDS.toMillis(note.sessionTimeoutNanos())),
+                        thread.deadline(PROPOSAL_NANOS));
+            }
         }
     }
 

@@ -106,7 +106,7 @@ public record Positions(
                     }
                 }
                 if (part.ownerEpoch() == 0 && !isChosen(place, group)) {
-                    var unused = Objects.requireNonNull(begun.get(part.topic())).get();
+                    var _ = Objects.requireNonNull(begun.get(part.topic())).get();
                     if (start instanceof StartPoint.AtOffset) {
                         moveTo(caller, place, group, start, deadlineNanos);
                     }

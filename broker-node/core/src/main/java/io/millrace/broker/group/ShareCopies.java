@@ -33,7 +33,7 @@ public record ShareCopies(ClassicGroups classic) {
                 .putAllStartOffsets(offsets)
                 .build();
         Router router = classic.commands().router();
-        var unused = router.call(
+        var _ = router.call(
                 CallTarget.home(name),
                 CallPolicy.FAILOVER,
                 PeerServiceGrpc.getCopyShareGroupMethod(),
@@ -45,7 +45,7 @@ public record ShareCopies(ClassicGroups classic) {
         QualifiedName name = QualifiedName.ofKey(request.getName());
         ClassicGroups.Opened known = classic.open(name, false, deadlineNanos);
         if (request.getStartOffsetsCount() > 0 && (known == null || !ShareGroups.isShare(known.members()))) {
-            var unused = classic.link().suspended(name, deadlineNanos, () -> {
+            var _ = classic.link().suspended(name, deadlineNanos, () -> {
                 makeShareGroup(name, deadlineNanos);
                 return true;
             });

@@ -194,7 +194,7 @@ public final class ShareGroups {
         offsets.keySet().forEach(topic -> caller.requireTopic(Operation.READ, topic));
         QualifiedName group = caller.qualify(name);
         Map<String, @Nullable Fault> faults = new LinkedHashMap<>();
-        var unused = change.getItems(
+        var _ = change.getItems(
                 () -> whileEmpty(group, deadlineNanos, () -> {
                     offsets.forEach((topic, some) -> reset(group, topic, some, faults, deadlineNanos));
                     return true;

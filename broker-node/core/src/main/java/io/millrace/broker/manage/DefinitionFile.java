@@ -164,7 +164,7 @@ public final class DefinitionFile {
                 problems(exchanges, checks::exchange),
                 problems(queues, checks::queue),
                 problems(policies, policy -> {
-                    var unused = StoredPolicy.of(policy);
+                    var _ = StoredPolicy.of(policy);
                 }));
     }
 
@@ -218,7 +218,7 @@ public final class DefinitionFile {
                             + " characters in total, so nothing was imported. Split the file by virtual host.");
         }
         refuse(problems(policies, policy -> {
-            var unused = new NamePattern(policy.pattern(), false);
+            var _ = new NamePattern(policy.pattern(), false);
         }));
     }
 

@@ -136,7 +136,7 @@ final class DefinitionImport {
             return;
         }
         DefinitionFormat.checkDefaultQueueType(type);
-        var unused = caller.administer(Operation.ALTER, Resource.namespace(caller.namespace()), false);
+        var _ = caller.administer(Operation.ALTER, Resource.namespace(caller.namespace()), false);
         if (isKept) {
             throw notImported(
                     "The virtual host is in use with another type. To change it, run 'millrace definitions import'.");

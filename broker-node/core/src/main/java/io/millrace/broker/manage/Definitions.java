@@ -153,7 +153,7 @@ public record Definitions(
      * @throws io.millrace.error.FaultException if it must be repeated
      */
     public void createMissing(DefinitionFile file) {
-        var unused = run(
+        var _ = run(
                 new ImportTarget(namespaces, Caller.BROKER, DefinitionsScope.CLUSTER, ImportTarget.Mode.START), file);
     }
 

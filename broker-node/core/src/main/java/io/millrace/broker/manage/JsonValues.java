@@ -186,26 +186,28 @@ public final class JsonValues {
     }
 
     private static void write(JsonGenerator json, @Nullable Object value, Runnable checkSize) throws IOException {
-        if (value instanceof Map<?, ?> object) {
-            json.writeStartObject();
-            for (Map.Entry<?, ?> field : new TreeMap<>(object).entrySet()) {
-                json.writeFieldName(field.getKey().toString());
-                write(json, field.getValue(), checkSize);
+        switch (value) {
+            case Map<?, ?> object -> {
+                json.writeStartObject();
+                for (Map.Entry<?, ?> field : new TreeMap<>(object).entrySet()) {
+                    json.writeFieldName(field.getKey().toString());
+                    write(json, field.getValue(), checkSize);
+                }
+                json.writeEndObject();
             }
-            json.writeEndObject();
-        } else if (value instanceof Iterable<?> array) {
-            json.writeStartArray();
-            for (Object element : array) {
-                write(json, element, checkSize);
-                checkSize.run();
+            case Iterable<?> array -> {
+                json.writeStartArray();
+                for (Object element : array) {
+                    write(json, element, checkSize);
+                    checkSize.run();
+                }
+                json.writeEndArray();
             }
-            json.writeEndArray();
-        } else if (value instanceof Instant time) {
-            json.writeNumber(time.getEpochSecond());
-        } else if (value instanceof byte[] bytes && ByteString.copyFrom(bytes).isValidUtf8()) {
-            json.writeString(new String(bytes, StandardCharsets.UTF_8));
-        } else {
-            json.writeObject(value);
+            case Instant time -> json.writeNumber(time.getEpochSecond());
+            case byte[] bytes
+            when ByteString.copyFrom(bytes).isValidUtf8() ->
+                json.writeString(new String(bytes, StandardCharsets.UTF_8));
+            case null, default -> json.writeObject(value);
         }
     }
 }

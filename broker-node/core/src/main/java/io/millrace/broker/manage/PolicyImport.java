@@ -119,7 +119,7 @@ final class PolicyImport {
             return "It would also apply to the queues of the other virtual hosts.";
         }
         try {
-            var unused = admin.previewPut(target.enter(items.get(0)), definitions(items));
+            var _ = admin.previewPut(target.enter(items.get(0)), definitions(items));
             return null;
         } catch (FaultException e) {
             DefinitionImport.stopIfRetryable(items.get(0), e.fault());

@@ -24,8 +24,7 @@ record TopicDeclarations(Topics topics) {
         Topic known = topics.metadata().image().topic(caller.qualify(wanted.name()));
         try {
             if (known == null) {
-                var unused =
-                        topics.create(caller, wanted, isPreview, topics.nanos().getAsLong() + TIMEOUT.toNanos());
+                var _ = topics.create(caller, wanted, isPreview, topics.nanos().getAsLong() + TIMEOUT.toNanos());
             } else {
                 checkEquivalent(caller, known, wanted);
             }

@@ -66,7 +66,7 @@ final class TopicFormat {
             throw Faults.invalid("name", fault.message());
         }
         topic.config().forEach((key, value) -> {
-            var unused = TopicConfig.parse("config/" + key, Map.of(key, value), maxBatchBytes);
+            var _ = TopicConfig.parse("config/" + key, Map.of(key, value), maxBatchBytes);
         });
     }
 }

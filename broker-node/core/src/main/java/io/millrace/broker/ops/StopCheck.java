@@ -60,7 +60,7 @@ public record StopCheck(
         boolean knowsAllShards = isCurrent.getAsBoolean();
         List<StopVerdict.Obstacle> obstacles = image.get().shards().values().stream()
                 .filter(shard -> shard.state() != ShardEntry.State.CREATING && isSelected.test(shard))
-                .sorted(Comparator.comparing(ShardEntry::id))
+                .sorted(Comparator.comparingInt(ShardEntry::id))
                 .flatMap(
                         shard -> evidence
                                 .obstacle(shard.id(), broker)

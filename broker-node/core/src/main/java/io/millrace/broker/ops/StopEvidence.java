@@ -26,7 +26,7 @@ record StopEvidence(ClusterHealth.View first, ClusterHealth.View latest, long el
         List<ReplicaState.MemberState> voters = leader.voters();
         List<ReplicaState.MemberState> others = voters.stream()
                 .filter(voter -> voter.seat().brokerId() != broker)
-                .sorted(Comparator.comparing(voter -> voter.seat().brokerId()))
+                .sorted(Comparator.comparingInt(voter -> voter.seat().brokerId()))
                 .toList();
         List<String> flaws =
                 others.stream().flatMap(voter -> flaw(leader, voter).stream()).toList();

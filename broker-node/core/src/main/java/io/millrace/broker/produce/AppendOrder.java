@@ -57,7 +57,7 @@ public final class AppendOrder {
                 throw e;
             }
             if (!running.isDone()) {
-                var unused = running.whenComplete((result, failure) -> drain());
+                var _ = running.whenComplete((result, failure) -> drain());
                 return;
             }
         }

@@ -264,7 +264,7 @@ public record Appends(
                         new Fault.LimitHit("limits.max-batch-bytes", maxBytes, batch.remaining()));
             }
             requireSpace(place.shard().id(), place.resource(), batch.remaining());
-            var unused = BatchValidator.verify(batch, batch.position());
+            var _ = BatchValidator.verify(batch, batch.position());
             NewBatch copy = measured(new NewBatch(place.id(), batch, expectedEnd).mirrored(version), timestamps);
             int bytes = batch.remaining();
             return named(
@@ -281,7 +281,7 @@ public record Appends(
     }
 
     private static <T> void forward(CompletableFuture<T> from, CompletableFuture<T> to) {
-        var unused = from.handle(
+        var _ = from.handle(
                 (value, failure) -> failure == null ? to.complete(value) : to.completeExceptionally(failure));
     }
 
@@ -440,8 +440,7 @@ public record Appends(
             throw tooLarge(place, maxBytes, batch.remaining()).asException();
         }
         if (place.topic().isGrowing()) {
-            var unused =
-                    place.status(); // its fault is retriable, unlike that of the shard for a partition that it lacks
+            var _ = place.status(); // its fault is retriable, unlike that of the shard for a partition that it lacks
         }
         requireSpace(place.shard().id(), place.resource(), batch.remaining());
         BatchHeader header = BatchValidator.verifyProduced(batch, maxBytes);

@@ -79,7 +79,7 @@ final class FeedRequests {
         CompletableFuture<T> answer = new CompletableFuture<>();
         Runnable fail = () -> answer.completeExceptionally(log.notReady().asException());
         unanswered.add(fail);
-        var unused = answer.whenComplete((result, failure) -> unanswered.remove(fail));
+        var _ = answer.whenComplete((result, failure) -> unanswered.remove(fail));
         return answer;
     }
 

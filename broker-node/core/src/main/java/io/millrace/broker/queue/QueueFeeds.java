@@ -205,7 +205,7 @@ final class QueueFeeds {
 
     private void startWaiting() {
         account();
-        var unused = require(0); // The streams of listeners belong to this feed.
+        var _ = require(0); // The streams of listeners belong to this feed.
         while (!waiting.isEmpty() && memory.admitsFeed()) {
             int next = waiting.nextSetBit(nextWaiting);
             nextWaiting = next + 1;

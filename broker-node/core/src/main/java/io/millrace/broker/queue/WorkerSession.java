@@ -139,6 +139,7 @@ final class WorkerSession implements QueueDispatch.Session {
         run(new Call(task, fault -> {}));
     }
 
+    @SuppressWarnings("ReferenceEquality") // compares identity on purpose
     private void run(Call call) {
         thread.run(() -> {
             if (isClosed) {

@@ -104,7 +104,7 @@ public final class Repairs implements AutoCloseable {
     private void run() {
         try {
             while (!isClosed) {
-                var unused = wakeUps.tryAcquire(AGAIN_NANOS, TimeUnit.NANOSECONDS);
+                var _ = wakeUps.tryAcquire(AGAIN_NANOS, TimeUnit.NANOSECONDS);
                 wakeUps.drainPermits();
                 for (Shard shard : shards.get()) {
                     lookAfter(shard); // the shard may have been opened a moment ago

@@ -197,7 +197,7 @@ public final class ShareSession {
     public void close() {
         isClosed = true;
         endWait();
-        var unused = request.whenComplete((result, failure) -> {
+        var _ = request.whenComplete((result, failure) -> {
             workers.values().forEach(ShareWorker::close);
             workers.clear();
         });

@@ -120,7 +120,7 @@ final class ShareWorker implements WorkerListener {
         drained = new CompletableFuture<>();
         hadRecords = false;
         queue.credit(records, bytes);
-        var unused = waitEnded.thenRun(queue::drain);
+        var _ = waitEnded.thenRun(queue::drain);
         return drained;
     }
 

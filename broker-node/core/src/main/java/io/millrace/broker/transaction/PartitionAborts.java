@@ -60,7 +60,7 @@ public record PartitionAborts(
                 .setProducerId(producer.producerId())
                 .setNumber(open.transaction().number())
                 .build();
-        var unused = router.call(
+        var _ = router.call(
                 CallTarget.home(QualifiedName.ofKey(request.getId())),
                 CallPolicy.FAILOVER,
                 PeerServiceGrpc.getAbortOpenTransactionMethod(),
@@ -76,7 +76,7 @@ public record PartitionAborts(
             throw notOpen();
         }
         if (known.state() != Transaction.State.PREPARE_ABORT) {
-            var unused = Waiting.await(coordinator.abort(home, known), "", deadlineNanos, nanos);
+            var _ = Waiting.await(coordinator.abort(home, known), "", deadlineNanos, nanos);
         }
         return AbortOpenTransactionResponse.getDefaultInstance();
     }

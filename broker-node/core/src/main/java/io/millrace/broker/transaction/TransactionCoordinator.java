@@ -228,7 +228,7 @@ public final class TransactionCoordinator {
 
     /** Throws unless the caller may use an ID, and this broker leads its home shard. */
     void checkCoordinates(Caller caller, String id) {
-        var unused = home(qualify(caller, Operation.WRITE, id));
+        var _ = home(qualify(caller, Operation.WRITE, id));
     }
 
     private Shard home(QualifiedName name) {

@@ -80,7 +80,7 @@ final class TransactionRecovery implements Coordinator {
                 oldest = Math.max(oldest, now - one.last().startMicros());
                 if (one.state().isPrepared()) {
                     prepared = Math.max(prepared, now - one.changedMicros());
-                    var unused = completion.complete(home, one);
+                    var _ = completion.complete(home, one);
                 } else if (one.isTimedOut(now) && aborting.add(one.id())) {
                     abort(home, one);
                 }
@@ -109,7 +109,7 @@ final class TransactionRecovery implements Coordinator {
                                 "Aborted transaction {}: it exceeded its timeout of {} ms",
                                 QualifiedName.ofKey(open.id()),
                                 open.timeoutMillis());
-                        var unused = completion.complete(home, aborted);
+                        var _ = completion.complete(home, aborted);
                     }
                 });
     }

@@ -298,7 +298,7 @@ abstract class FetchFixture {
     CountDownLatch moveToDisk() {
         isOnDisk.set(true);
         CountDownLatch expiry = new CountDownLatch(1);
-        var unused = timers.submit(() -> expiry.await(1, TimeUnit.HOURS));
+        var _ = timers.submit(() -> expiry.await(1, TimeUnit.HOURS));
         return expiry;
     }
 }

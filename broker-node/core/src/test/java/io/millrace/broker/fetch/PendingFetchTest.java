@@ -187,7 +187,7 @@ final class PendingFetchTest extends FetchFixture {
     @Test
     void aFetchWaitsHoweverManyOthersDo() {
         for (int i = 0; i < 110_000; i++) {
-            var unused = shard.watch(new PartitionId(TOPIC, 1), () -> {});
+            var _ = shard.watch(new PartitionId(TOPIC, 1), () -> {});
         }
         CompletableFuture<FetchResult> result = fetch(0, null);
         run(readers);

@@ -211,7 +211,7 @@ final class AppendRelayTest {
     @Test
     void whatAClientHasLeftIsGivenUp() throws Exception {
         listen();
-        var unused = pass(1);
+        var _ = pass(1);
         leader.next();
         await().until(relay::isReady);
         relay.end();

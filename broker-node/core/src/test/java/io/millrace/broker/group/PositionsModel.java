@@ -161,7 +161,7 @@ final class PositionsModel {
 
     private void sweep() {
         broker.groups.completion().run();
-        var unused = sweep.step();
+        var _ = sweep.step();
     }
 
     /** Expired records can go at any step, once no group needs them. The log start is cached for a second. */

@@ -281,7 +281,7 @@ final class TopicLifeCycleTest {
 
         /** Declares a queue, and waits until its partition exists, or the life is cut. */
         private void declare() {
-            var unused = changes.declare(
+            var _ = changes.declare(
                             new NewTopic(
                                     new UUID(2, 2),
                                     Namespace.DEFAULT,
@@ -616,7 +616,7 @@ final class TopicLifeCycleTest {
             assertThat(first.shard.partitions()).hasSize(1);
         }
         try (Life cut = new Life(crash(where.equals("metadata"), step, n), crash(where.equals("data"), step, n))) {
-            var unused = cut.changes
+            var _ = cut.changes
                     .drop(new UUID(2, 2), QUEUE.id())
                     .exceptionally(failure -> null)
                     .join();

@@ -229,7 +229,7 @@ final class SplitCluster {
                 routedAmong);
         Sequencer.Assignment assignment = new Sequencer(Histories.applied(rows)).assign(batch, 1, ++index);
         if (assignment instanceof Sequencer.Assigned assigned) {
-            var unused = Histories.apply(rows, 1, index, new EntryHeader(index, List.of(assigned.part()), List.of()));
+            var _ = Histories.apply(rows, 1, index, new EntryHeader(index, List.of(assigned.part()), List.of()));
             log(partition).addAll(records);
         }
         return !(assignment instanceof Sequencer.Rejected);

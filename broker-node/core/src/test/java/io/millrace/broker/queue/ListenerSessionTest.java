@@ -183,7 +183,7 @@ final class ListenerSessionTest {
         publish(5_000);
         Hands consumer = consumer(0).credit(2);
         Delivery held = consumer.next();
-        var unused = consumer.settle(Kind.RELEASE, consumer.next(), 0);
+        var _ = consumer.settle(Kind.RELEASE, consumer.next(), 0);
         assertThat(rig.dispatch.purge(Caller.BROKER, "q").join()).isEqualTo(4_999);
         assertCounts(0, 1);
 

@@ -188,7 +188,7 @@ final class QueueRig implements AutoCloseable {
      * always passes it on, and calls {@link #afterRead}.
      */
     private void read(Runnable task) {
-        var unused = thread.submit(() -> readers.execute(task));
+        var _ = thread.submit(() -> readers.execute(task));
     }
 
     private ClusterImage image(int partitions, QueueEntry.Settings settings, Map<String, String> foreignConfig) {

@@ -48,7 +48,7 @@ public record ApiHandler(HttpApi api, ClientLogins logins, AllowedHosts hosts, A
             refuse(call, api.error(403, "The " + api.title() + " has refused the request. " + refusal.strip()));
             return;
         }
-        var unused = login(call).thenCompose(caller -> receive(call, caller)).whenComplete((done, failure) -> {
+        var _ = login(call).thenCompose(caller -> receive(call, caller)).whenComplete((done, failure) -> {
             if (failure != null) {
                 fail(call, Futures.unwrap(failure));
             }
@@ -92,7 +92,7 @@ public record ApiHandler(HttpApi api, ClientLogins logins, AllowedHosts hosts, A
                     return CompletableFuture.runAsync(() -> answer(call, caller, body, queuedNanos), executor);
                 })
                 .whenComplete((done, failure) -> {
-                    var unused = received.thenAccept(HttpBody::close);
+                    var _ = received.thenAccept(HttpBody::close);
                 });
     }
 
@@ -134,7 +134,7 @@ public record ApiHandler(HttpApi api, ClientLogins logins, AllowedHosts hosts, A
         challenge(call, response);
         memory.settle(response.content().size());
         memory.awaitClient(why -> call.abort());
-        var unused = call.answerGranted(response.status(), response.contentType(), response.content())
+        var _ = call.answerGranted(response.status(), response.contentType(), response.content())
                 .whenComplete((done, failure) -> memory.close());
     }
 

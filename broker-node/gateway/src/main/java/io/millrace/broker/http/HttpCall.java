@@ -135,7 +135,7 @@ public final class HttpCall {
     /** Sends a whole answer, or status 503 if there is no memory to keep it until the client takes it. */
     public void answer(int status, String type, ByteString content) {
         ConnectionBuffers.Hold hold = hold();
-        var unused = hold.tryResize(content.size())
+        var _ = hold.tryResize(content.size())
                 ? answerGranted(status, type, content).whenComplete((done, failure) -> hold.close())
                 : answerGranted(503, "text/plain; charset=utf-8", ByteString.copyFromUtf8(OVERLOADED + "\n"));
     }
@@ -144,7 +144,7 @@ public final class HttpCall {
     public CompletableFuture<?> answerGranted(int status, String type, ByteString content) {
         set("Content-Type", type);
         headers.set(HttpHeaderNames.CONTENT_LENGTH, content.size());
-        var unused = channel.write(head(status));
+        var _ = channel.write(head(status));
         return finish(request.method().equals(HttpMethod.HEAD) ? ByteString.EMPTY : content);
     }
 
@@ -156,7 +156,7 @@ public final class HttpCall {
         } else {
             isKept = false;
         }
-        var unused = channel.writeAndFlush(head(status));
+        var _ = channel.writeAndFlush(head(status));
     }
 
     /** As {@link ConnectionLimit#isProbeOnly}. */
@@ -185,7 +185,7 @@ public final class HttpCall {
 
     /** Ends an answer with a last short part. */
     public void end(ByteString content) {
-        var unused = finish(content);
+        var _ = finish(content);
     }
 
     private CompletableFuture<?> finish(ByteString content) {
@@ -223,6 +223,6 @@ public final class HttpCall {
 
     /** Cuts an answer off that cannot be ended. */
     public void abort() {
-        var unused = channel.close();
+        var _ = channel.close();
     }
 }

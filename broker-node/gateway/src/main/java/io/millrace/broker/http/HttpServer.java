@@ -104,7 +104,7 @@ public final class HttpServer implements AutoCloseable {
         try {
             return new HttpServer(thread, port, port.bind(address));
         } catch (IOException e) {
-            var unused = thread.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+            var _ = thread.shutdownGracefully(0, 0, TimeUnit.SECONDS);
             throw e;
         }
     }

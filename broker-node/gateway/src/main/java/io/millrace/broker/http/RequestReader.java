@@ -240,7 +240,7 @@ final class RequestReader extends SimpleChannelInboundHandler<HttpObject> {
                 return;
             }
             if (HttpUtil.is100ContinueExpected(head)) {
-                var unused = channel.writeAndFlush(
+                var _ = channel.writeAndFlush(
                         new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
             }
             current = new Request(head);
@@ -288,7 +288,7 @@ final class RequestReader extends SimpleChannelInboundHandler<HttpObject> {
         channel.writeAndFlush(response).addListener(written -> {
             if (current == null && channel instanceof DuplexChannel socket) {
                 // Many clients read only after they have sent the body. It is dropped until the request's deadline.
-                var unused = socket.shutdownOutput();
+                var _ = socket.shutdownOutput();
             } else {
                 close();
             }
@@ -320,6 +320,6 @@ final class RequestReader extends SimpleChannelInboundHandler<HttpObject> {
     }
 
     private void close() {
-        var unused = channel.close();
+        var _ = channel.close();
     }
 }

@@ -227,7 +227,7 @@ public final class AccessAdmin {
     }
 
     public List<User> users(Caller caller) {
-        var unused = authorize(caller, Operation.DESCRIBE, "users", false);
+        var _ = authorize(caller, Operation.DESCRIBE, "users", false);
         return image().users().values().stream()
                 .sorted(Comparator.comparing(User::name))
                 .toList();
@@ -320,7 +320,7 @@ public final class AccessAdmin {
 
     /** @param user {@link Rule#ANY}: all users */
     public List<Token> tokens(Caller caller, String user) {
-        var unused = authorize(caller, Operation.DESCRIBE, "tokens/" + user, user.equals(caller.user()));
+        var _ = authorize(caller, Operation.DESCRIBE, "tokens/" + user, user.equals(caller.user()));
         return image().tokens().values().stream()
                 .filter(token -> user.equals(Rule.ANY) || token.user().equals(user))
                 .filter(token -> !token.isExpired(clock.millis()))

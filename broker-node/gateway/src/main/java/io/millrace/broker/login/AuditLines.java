@@ -81,7 +81,7 @@ public final class AuditLines implements Consumer<String> {
         try (FileChannel out =
                 FileChannel.open(to, Set.of(StandardOpenOption.CREATE, StandardOpenOption.APPEND), OWNER_ONLY)) {
             while (line.hasRemaining()) {
-                var unused = out.write(line);
+                var _ = out.write(line);
             }
         }
     }
@@ -97,7 +97,7 @@ public final class AuditLines implements Consumer<String> {
     private static void rename(Path file, int number) throws IOException {
         Path from = number == 0 ? file : file.resolveSibling(file.getFileName() + "." + number);
         if (Files.exists(from)) {
-            var unused = Files.move(
+            var _ = Files.move(
                     from,
                     file.resolveSibling(file.getFileName() + "." + (number + 1)),
                     StandardCopyOption.REPLACE_EXISTING);

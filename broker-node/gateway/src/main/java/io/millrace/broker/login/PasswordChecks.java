@@ -101,7 +101,7 @@ public final class PasswordChecks {
                     ErrorCode.OVERLOADED, "", "Too many authentication requests are pending. Try again."));
         }
         CompletableFuture<T> result = new CompletableFuture<>();
-        var unused = threads.schedule(
+        var _ = threads.schedule(
                 () -> {
                     try {
                         result.complete(check.get());

@@ -25,7 +25,7 @@ public record ScramUsers(MetadataShard metadata) {
      * @throws io.millrace.error.FaultException NOT_AUTHORIZED, INVALID_REQUEST: the broker has no users
      */
     public void check(Caller caller, String name) {
-        var unused = authorize(caller, name);
+        var _ = authorize(caller, name);
     }
 
     private static Change authorize(Caller caller, String name) {

@@ -85,7 +85,7 @@ public final class ClientSocket extends ChannelDuplexHandler {
         if (message instanceof ByteBuf bytes) {
             sent.add(bytes.readableBytes());
         }
-        var unused = context.write(message, promise);
+        var _ = context.write(message, promise);
     }
 
     @Override

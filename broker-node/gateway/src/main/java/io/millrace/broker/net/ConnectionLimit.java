@@ -189,7 +189,7 @@ public final class ConnectionLimit {
     /** Bypasses the handlers: that of gRPC would wait for open calls, which the client need never end. */
     static void closeAtOnce(Channel connection) {
         ChannelHandlerContext first = connection.pipeline().firstContext();
-        var unused = first == null ? connection.close() : first.close();
+        var _ = first == null ? connection.close() : first.close();
     }
 
     private void warn(InetAddress address, String limit) {

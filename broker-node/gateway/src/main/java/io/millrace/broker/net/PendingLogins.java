@@ -80,7 +80,7 @@ public final class PendingLogins {
 
     /** Removes a connection whose client has logged in. */
     public void loggedIn(SocketAddress local, SocketAddress remote) {
-        var unused = remove(new ConnectionEnds(local, remote));
+        var _ = remove(new ConnectionEnds(local, remote));
     }
 
     /** Returns whether the client of a connection still has to log in. */

@@ -141,7 +141,7 @@ public final class UsageReports {
     }
 
     private void send(int broker, ReportUsageRequest report) {
-        var unused = brokers.send(
+        var _ = brokers.send(
                         brokers.scope(Runnable::run, INTERVAL.multipliedBy(2)),
                         broker,
                         PeerServiceGrpc.getReportUsageMethod(),

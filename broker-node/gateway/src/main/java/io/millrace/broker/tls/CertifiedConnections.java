@@ -49,7 +49,7 @@ final class CertifiedConnections {
             if (shown == null) {
                 each.remove(); // most clients have no certificate
             } else if (isRefused.test(shown)) {
-                var unused = context.close();
+                var _ = context.close();
                 ended++;
             }
         }

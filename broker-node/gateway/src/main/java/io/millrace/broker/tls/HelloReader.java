@@ -33,7 +33,7 @@ final class HelloReader extends SslClientHelloHandler<ClientHello> {
         // Netty limits only the declared length of the message, and not the records that carry it.
         if (in.readableBytes() > 2 * MAX_BYTES) {
             in.skipBytes(in.readableBytes());
-            var unused = context.close();
+            var _ = context.close();
         } else {
             super.decode(context, in, out);
         }
@@ -42,7 +42,7 @@ final class HelloReader extends SslClientHelloHandler<ClientHello> {
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
         Runnable close = () -> {
-            var unused = context.close();
+            var _ = context.close();
         };
         timeout = context.executor().schedule(close, TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }

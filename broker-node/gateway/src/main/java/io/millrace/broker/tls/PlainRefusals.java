@@ -47,7 +47,7 @@ final class PlainRefusals {
             @Override
             public void handlerAdded(ChannelHandlerContext context) {
                 log(context.channel());
-                var unused = context.close();
+                var _ = context.close();
             }
         };
     }
@@ -60,10 +60,10 @@ final class PlainRefusals {
                 log(context.channel());
                 // Closing at once would discard the reason, since the client has sent data that is not read yet.
                 context.writeAndFlush(goAway()).addListener(sent -> endOutput(context));
-                var unused = context.executor()
+                var _ = context.executor()
                         .schedule(
                                 () -> {
-                                    var unusedEnd = context.close();
+                                    var _ = context.close();
                                 },
                                 FAREWELL_MILLIS,
                                 TimeUnit.MILLISECONDS);
@@ -78,7 +78,7 @@ final class PlainRefusals {
 
     private static void endOutput(ChannelHandlerContext context) {
         if (context.channel() instanceof DuplexChannel socket) {
-            var unused = socket.shutdownOutput();
+            var _ = socket.shutdownOutput();
         }
     }
 

@@ -36,7 +36,7 @@ class ClientPortTest {
                     System::nanoTime),
             connection -> accepted.incrementAndGet(),
             connection -> connection.eventLoop().execute(() -> {
-                var unused = connection.writeAndFlush(Unpooled.buffer().writeByte(GREETING));
+                var _ = connection.writeAndFlush(Unpooled.buffer().writeByte(GREETING));
             }));
 
     @AfterEach

@@ -82,7 +82,7 @@ final class ConnectionBudgetTest {
     @Test
     void aClosedConnectionMakesRoom() {
         connect(kafka, 1_200);
-        var unused = accepted.get(0).close();
+        var _ = accepted.get(0).close();
         connect(kafka, 2);
         assertThat(kafka.open()).isEqualTo(806);
     }

@@ -56,7 +56,7 @@ final class PendingLoginsTest {
         EmbeddedChannel third = connect(4);
         assertThat(oldest.isOpen()).isFalse();
         assertThat(known.isOpen() && second.isOpen() && third.isOpen()).isTrue();
-        var unused = third.close();
+        var _ = third.close();
         assertThat(pending.count()).isOne();
     }
 }

@@ -200,7 +200,7 @@ public final class Console implements Consumer<HttpCall> {
 
     /** Continues with the result of a step, or answers with the failure of either. */
     private static <V> void then(HttpCall exchange, CompletableFuture<V> step, Consumer<V> next) {
-        var unused = step.thenAccept(next).whenComplete((done, failure) -> {
+        var _ = step.thenAccept(next).whenComplete((done, failure) -> {
             if (failure != null) {
                 fail(exchange, failure);
             }
@@ -220,7 +220,7 @@ public final class Console implements Consumer<HttpCall> {
         } catch (InvalidProtocolBufferException e) {
             throw new IllegalStateException("Failed to parse a serialized login request", e);
         }
-        var unused = sessions.begin(exchange, request.getUser(), request.getPassword())
+        var _ = sessions.begin(exchange, request.getUser(), request.getPassword())
                 .whenComplete((done, failure) -> {
                     if (failure == null) {
                         send(exchange, 200, JsonAnswers.TYPE, "{}");

@@ -172,7 +172,7 @@ final class JsonCall extends ClientCall.Listener<byte[]> {
 
     @Override
     public synchronized void onClose(Status status, Metadata trailers) {
-        var unused = written.whenComplete((done, failure) -> {
+        var _ = written.whenComplete((done, failure) -> {
             hold.close();
             if (failure == null) {
                 end(status.isOk() ? null : detail(status, trailers));

@@ -74,7 +74,7 @@ record OffsetForLeaderEpoch(KafkaCore core) implements Api.Handler<OffsetForLead
                 end = core.core().fetches().newestStatus(place, arrivalNanos).logEnd();
             }
             // Throws if this broker has lost the leadership meanwhile: the epoch may then be that of its successor.
-            var unused = core.core().partitions().place(place.topic(), wanted.partition());
+            var _ = core.core().partitions().place(place.topic(), wanted.partition());
             EpochStart found = end(place.shard().epochs(place.id()), wanted.leaderEpoch(), current, end);
             return response.setLeaderEpoch(found.leaderEpoch()).setEndOffset(found.firstOffset());
         } catch (FaultException e) {

@@ -125,7 +125,7 @@ final class RunningGroup {
     /** Stores again that the group is empty, if that has failed. Otherwise its last members would return. */
     void repairStored() {
         if (state.isIdle() && writes.isEmpty() && writes.isOutdated()) {
-            var unused = writes.add(state.snapshot());
+            var _ = writes.add(state.snapshot());
         }
     }
 
@@ -332,7 +332,7 @@ final class RunningGroup {
                 }
             } else if (action instanceof Action.Store store) {
                 long number = store.number();
-                var unused = writes.add(store.snapshot()).thenAccept(error -> stored(number, error));
+                var _ = writes.add(store.snapshot()).thenAccept(error -> stored(number, error));
             }
         }
         memory.settle(isClosed ? 0 : heapBytes(opened.name().name()) + state.heapBytes());

@@ -195,7 +195,7 @@ final class RunningGroups implements Coordinator {
         thread.whenComplete(resumed, (nothing, failure) -> {
             suspended.remove(name);
             ended.complete(null);
-            var unusedGroup = valid(name); // ends the waiting requests of a deleted group
+            var _ = valid(name); // ends the waiting requests of a deleted group
         });
         RunningGroup known = running.get(name);
         return known == null ? CompletableFuture.completedFuture(null) : known.drained();

@@ -21,7 +21,7 @@ public final class TopicPattern {
                     + " Remove them: topic names are ASCII.";
         }
         try {
-            var unused = compile(expression);
+            var _ = compile(expression);
             return null;
         } catch (PatternSyntaxException e) {
             return "The subscription pattern is not a valid RE2 expression: " + e.getDescription() + ".";

@@ -197,7 +197,7 @@ final class KafkaSource implements MirrorSource {
     private <T> T withAdmin(Function<SourceAdmin, T> call) {
         SourceAdmin connected;
         synchronized (this) {
-            var unused = metadata(List.of());
+            var _ = metadata(List.of());
             if (admin == null) {
                 admin = new SourceAdmin(properties);
             }

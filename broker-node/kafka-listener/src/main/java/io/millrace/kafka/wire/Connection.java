@@ -199,7 +199,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
             work += REQUEST_WORK_BYTES + run(frame);
         }
         // A scheduled task runs after the loop has read the other connections.
-        var unused = channel.eventLoop()
+        var _ = channel.eventLoop()
                 .schedule(
                         () -> {
                             isProceeding = false;
@@ -290,9 +290,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
             exchange.answer(ApiVersions.answer(services.apis(), KafkaError.UNSUPPORTED_VERSION));
         }
         if (!exchange.started().isDone()) {
-            var unused = exchange.started().thenRun(() -> onLoop(this::proceed));
+            var _ = exchange.started().thenRun(() -> onLoop(this::proceed));
         }
-        var unused = exchange.response().whenComplete((response, failure) -> onLoop(this::resumed));
+        var _ = exchange.response().whenComplete((response, failure) -> onLoop(this::resumed));
         return exchange.parsedBytes();
     }
 
@@ -323,7 +323,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private void runRaw(Frame frame) {
         frame.grant().close();
         isLoggingIn = true;
-        var unused = login.receive(frame.body().array())
+        var _ = login.receive(frame.body().array())
                 .whenComplete((answer, failure) -> onLoop(() -> {
                     isLoggingIn = false;
                     if (answer == null) {
@@ -331,8 +331,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
                         return;
                     }
                     ByteBuf out = channel.alloc().buffer(Integer.BYTES + answer.length);
-                    var unusedWrite =
-                            channel.writeAndFlush(out.writeInt(answer.length).writeBytes(answer));
+                    var _ = channel.writeAndFlush(out.writeInt(answer.length).writeBytes(answer));
                     login.watch(channel, this::refuse);
                     proceed();
                 }));
@@ -414,7 +413,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
             refuse("a request was not fully received within "
                     + limits.frameTime().toSeconds() + " s");
         } else if (running.isEmpty() && frames.isEmpty() && quiet >= idleTime) {
-            var unused = channel.close();
+            var _ = channel.close();
         } else {
             long delay = Math.min(frameTime - quiet % frameTime, idleTime - quiet % idleTime);
             idleCheck = channel.eventLoop().schedule(this::checkIdle, delay, TimeUnit.NANOSECONDS);
@@ -442,7 +441,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
             isClosed = true;
             ClientSocket.refused(channel, reason);
             LOG.info("Closing the Kafka connection from {}: {}", channel.remoteAddress(), reason);
-            var unused = channel.close();
+            var _ = channel.close();
         }
     }
 
@@ -463,6 +462,6 @@ final class Connection extends ChannelInboundHandlerAdapter {
     @Override
     public void exceptionCaught(ChannelHandlerContext handler, Throwable failure) {
         LOG.debug("The Kafka connection from {} failed", channel.remoteAddress(), failure);
-        var unused = channel.close();
+        var _ = channel.close();
     }
 }

@@ -152,7 +152,7 @@ final class Exchange {
 
     /** Waits for memory, and then parses and handles the request. */
     private void await(Call call, Lane lane, long bytes, Executor executor) {
-        var unused = context.admission().admit(call.caller(), lane, bytes, Runnable::run, grant -> {
+        var _ = context.admission().admit(call.caller(), lane, bytes, Runnable::run, grant -> {
             hold(grant);
             submit(executor, () -> handle(parseAll(), lane == Lane.READ ? grant : null));
         });
@@ -188,7 +188,7 @@ final class Exchange {
 
     /** @param repeatable the call, if it may be repeated */
     private void serialize(CompletableFuture<? extends @Nullable ApiMessage> answer, @Nullable Call repeatable) {
-        var unused = answer.whenComplete((message, failure) -> {
+        var _ = answer.whenComplete((message, failure) -> {
             if (failure != null) {
                 response.completeExceptionally(failure);
             } else if (message == null) {
@@ -241,7 +241,7 @@ final class Exchange {
 
     /** Releases the memory once the request has ended, since its handler still uses it. */
     void abandon() {
-        var unused = response.whenComplete((frame, failure) -> release());
+        var _ = response.whenComplete((frame, failure) -> release());
     }
 
     void release() {

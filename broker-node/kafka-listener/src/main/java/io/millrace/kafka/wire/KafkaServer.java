@@ -97,7 +97,7 @@ public final class KafkaServer implements AutoCloseable {
         try {
             return new KafkaServer(loops, port, port.bind(address));
         } catch (IOException e) {
-            var unused = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+            var _ = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
             throw Faults.failed(
                     ErrorCode.PORT_IN_USE,
                     "port/" + address.getPort(),
@@ -126,7 +126,7 @@ public final class KafkaServer implements AutoCloseable {
                     connections());
             // A closed group would also close every later connection.
             for (Channel connection : port.connections()) {
-                var unused = connection.close();
+                var _ = connection.close();
             }
         }
     }

@@ -83,7 +83,7 @@ final class RequestParser extends ByteBufferAccessor {
         RequestParser parser = new RequestParser(beginning, false, Admission.SMALL_BYTES);
         try {
             short version = beginning.getShort(beginning.position() + Short.BYTES);
-            var unused = new RequestHeaderData(parser, produce.requestHeaderVersion(version));
+            var _ = new RequestHeaderData(parser, produce.requestHeaderVersion(version));
             int transactionalIdLength =
                     version >= produce.firstFlexible() ? parser.readUnsignedVarint() - 1 : parser.readShort();
             parser.readArray(Math.max(0, transactionalIdLength));

@@ -29,8 +29,7 @@ class CommitQueueTest {
                     writes::add,
                     (generation, positions) -> written.addAll(positions));
 
-            var unused = executor.submit(
-                            () -> List.of(queue.add(1, 0, List.of(at(10))), queue.add(2, 0, List.of(at(20)))))
+            var _ = executor.submit(() -> List.of(queue.add(1, 0, List.of(at(10))), queue.add(2, 0, List.of(at(20)))))
                     .get();
 
             assertThat(writes).hasSize(1);

@@ -84,7 +84,7 @@ record ClientRequests(Simulation simulation, ModelCluster cluster) {
         ModelBroker broker = cluster.anyLeader(shard);
         simulation.after(delayNanos, () -> {
             if (broker.node.isAlive()) {
-                var unused = CompletableFuture.completedFuture(broker)
+                var _ = CompletableFuture.completedFuture(broker)
                         .thenCompose(request::serve)
                         .whenComplete(
                                 (value, failure) -> simulation.after(MILLIS, () -> respond(response, value, failure)));

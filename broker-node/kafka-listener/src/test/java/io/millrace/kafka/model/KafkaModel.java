@@ -33,7 +33,7 @@ final class KafkaModel implements TransactionModel.Workload {
     @Override
     public void startProducer() {
         String id = model.simulation.oneOf(List.of("a", "b", "c"));
-        var unused = ModelMember.join(model, this::disturbCommit)
+        var _ = ModelMember.join(model, this::disturbCommit)
                 .thenAccept(member -> new ModelCopier(model, id, member).start());
         if (model.simulation.chance(20)) {
             for (String other : List.of("d", "e")) {

@@ -50,13 +50,13 @@ final class ModelCopier {
     }
 
     void start() {
-        var unused = init().thenCompose(done -> member.fetchOffset())
+        var _ = init().thenCompose(done -> member.fetchOffset())
                 .thenCompose(input -> model.requests.stall(50).thenRun(() -> copy(input)));
     }
 
     /** Commits one offset, and stops. */
     void commitOnly(long offset) {
-        var unused = init().thenCompose(done -> transact(List.of(), offset - 1, true));
+        var _ = init().thenCompose(done -> transact(List.of(), offset - 1, true));
     }
 
     private CompletableFuture<Void> init() {
@@ -75,7 +75,7 @@ final class ModelCopier {
                 .filter(model.cluster::exists)
                 .toList();
         boolean commits = model.simulation.chance(80);
-        var unused = transact(outputs, input, commits)
+        var _ = transact(outputs, input, commits)
                 .thenCompose(ended -> commits && model.simulation.chance(70)
                         ? CompletableFuture.completedFuture(input + 1)
                         : member.fetchOffset())
@@ -83,7 +83,7 @@ final class ModelCopier {
                     if (failure == null) {
                         copy(next);
                     } else if (Waiting.faultOf(failure, "").code() == ErrorCode.FENCED) {
-                        var unusedAbort = init();
+                        var _ = init();
                     } else if (model.simulation.chance(90)) {
                         start();
                     }

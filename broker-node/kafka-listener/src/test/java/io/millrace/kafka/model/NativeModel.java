@@ -70,7 +70,7 @@ final class NativeModel implements TransactionModel.Workload {
     @Override
     public void startProducer() {
         Producer producer = new Producer(simulation.oneOf(List.of("a", "b", "c", "d")), simulation.chance(50));
-        var unused = model.init(producer.id, ProducerEpoch.NONE).thenAccept(producer::next);
+        var _ = model.init(producer.id, ProducerEpoch.NONE).thenAccept(producer::next);
     }
 
     /** Returns the smaller number of inputs that the workers and the group have copied. */
@@ -158,7 +158,7 @@ final class NativeModel implements TransactionModel.Workload {
 
         void next(ProducerEpoch epoch) {
             simulation.after(MILLIS, () -> {
-                var unused = transact(epoch)
+                var _ = transact(epoch)
                         .exceptionallyCompose(failure -> end(epoch, false))
                         .thenAccept(this::next);
             });

@@ -40,7 +40,7 @@ class TransactionRulesTest {
                 "markers for all participants | HANGING | 16 | broker/transaction/TransactionCompletion | !plan.isComplete() | false",
                 "complete markers | HANGING | 19 | broker/transaction/TransactionCompletion | one.join().isComplete() | true",
                 "epoch of an open transaction | ISOLATION | 16 | broker/transaction/TransactionCoordinator | known.epoch() != producer.epoch() | false",
-                "recovery completes | HANGING | 16 | broker/transaction/TransactionRecovery | var unused = completion.complete(home, one); | ;",
+                "recovery completes | HANGING | 16 | broker/transaction/TransactionRecovery | var _ = completion.complete(home, one); | ;",
                 "recovery aborts | HANGING | 16 | broker/transaction/TransactionRecovery | one.isTimedOut(now) | false",
                 "sweep aborts | HANGING | 16 | broker/transaction/TransactionSweep | abort(row); | ;",
                 "sweep spares an active transaction | LIVE | 16 | broker/transaction/TransactionSweep | !answer.get().wasActive() | true",

@@ -55,7 +55,7 @@ public final class Change {
 
     /** Makes the change on this thread. */
     public void run(Runnable work) {
-        var unused = get(() -> {
+        var _ = get(() -> {
             work.run();
             return true;
         });

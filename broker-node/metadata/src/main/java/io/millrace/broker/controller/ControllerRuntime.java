@@ -91,6 +91,6 @@ public final class ControllerRuntime<C extends Controller> implements AutoClosea
     @Override
     public synchronized void close() {
         isClosed = true;
-        var unused = refresh();
+        var _ = refresh();
     }
 }

@@ -63,7 +63,7 @@ public final class CoordinatorThread {
 
     /** Runs a task after a delay. Use a {@link Timer} to cancel or move it. */
     public void after(long delayNanos, Runnable task) {
-        var unused = schedule(delayNanos, task);
+        var _ = schedule(delayNanos, task);
     }
 
     /** Returns a trigger for any thread. It runs the task once for all calls that precede the task's start. */
@@ -87,8 +87,7 @@ public final class CoordinatorThread {
     /** Passes the result or the failure of a write to a task on this thread. It never runs within this call. */
     public <T extends @Nullable Object> void whenComplete(
             CompletableFuture<T> write, BiConsumer<T, @Nullable Throwable> then) {
-        var unused =
-                write.whenComplete((result, failure) -> run(() -> then.accept(result, Futures.unwrapOrNull(failure))));
+        var _ = write.whenComplete((result, failure) -> run(() -> then.accept(result, Futures.unwrapOrNull(failure))));
     }
 
     /** Runs a blocking call in a pool, and continues as {@link #whenComplete}. A rejection by the pool is a failure. */
@@ -97,7 +96,7 @@ public final class CoordinatorThread {
         CompletableFuture<T> result = new CompletableFuture<>();
         whenComplete(result, then);
         try {
-            var unused = result.completeAsync(call, pool);
+            var _ = result.completeAsync(call, pool);
         } catch (RejectedExecutionException e) {
             result.completeExceptionally(e);
         }

@@ -47,7 +47,7 @@ public record CallScope(Executor executor, CallClock clock, long deadlineNanos) 
     /** Continues on the executor with the outcome of a future that has a deadline of its own. */
     public <T extends @Nullable Object> CompletableFuture<T> resume(CompletableFuture<T> future) {
         CompletableFuture<T> resumed = new CompletableFuture<>();
-        var unused = future.whenComplete((value, failure) -> complete(resumed, value, failure));
+        var _ = future.whenComplete((value, failure) -> complete(resumed, value, failure));
         return resumed;
     }
 
@@ -55,7 +55,7 @@ public record CallScope(Executor executor, CallClock clock, long deadlineNanos) 
     public <T extends @Nullable Object> CompletableFuture<T> resumeByDeadline(
             CompletableFuture<T> future, String resource) {
         CompletableFuture<Boolean> timer = clock.after(remainingNanos());
-        var unused = future.whenComplete((value, failure) -> timer.complete(false));
+        var _ = future.whenComplete((value, failure) -> timer.complete(false));
         return resume(timer)
                 .thenCompose(isExpired -> future.isDone()
                         ? future

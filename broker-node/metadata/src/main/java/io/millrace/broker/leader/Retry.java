@@ -65,7 +65,7 @@ public final class Retry {
                 },
                 nextDelayNanos(),
                 TimeUnit.NANOSECONDS);
-        var unused = hasNewLeader.thenAccept(isNew -> {
+        var _ = hasNewLeader.thenAccept(isNew -> {
             if (isNew) {
                 timer.cancel(false);
                 executor.execute(next);
@@ -110,7 +110,7 @@ public final class Retry {
             }
         };
         leaders.listen(check);
-        var unused = hasNewLeader.thenRun(() -> leaders.unlisten(check));
+        var _ = hasNewLeader.thenRun(() -> leaders.unlisten(check));
         check.run(); // the leader may have changed during the attempt
     }
 }

@@ -163,7 +163,7 @@ public final class PeriodicTasks implements AutoCloseable {
         stop();
         if (!awaitEnd(CLOSE_TIMEOUT)) {
             interrupt();
-            var unused = awaitEnd(INTERRUPT_TIMEOUT);
+            var _ = awaitEnd(INTERRUPT_TIMEOUT);
         }
     }
 }

@@ -76,7 +76,7 @@ public final class Reconciler {
         // Moves that have begun continue before another one begins.
         Comparator<ShardEntry> begunFirst = Comparator.comparing(entry -> !reconciler.hasBegun(entry));
         image.shards().values().stream()
-                .sorted(begunFirst.thenComparing(ShardEntry::id))
+                .sorted(begunFirst.thenComparingInt(ShardEntry::id))
                 .forEach(reconciler::plan);
         reconciler.closeRemovedShards();
         return new Plan(reconciler.steps, List.copyOf(reconciler.moves.values()));
@@ -463,8 +463,8 @@ public final class Reconciler {
         return surplus.stream()
                 .filter(seat -> !seat.equals(shard.leader()))
                 .min(Comparator.<Seat, Boolean>comparing(seat -> isWell(seat, id, shard))
-                        .thenComparing(Seat::broker)
-                        .thenComparing(Seat::incarnation))
+                        .thenComparingInt(Seat::broker)
+                        .thenComparingInt(Seat::incarnation))
                 .orElse(null);
     }
 

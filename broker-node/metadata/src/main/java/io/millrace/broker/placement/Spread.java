@@ -148,10 +148,10 @@ public final class Spread {
             Integer worst = Collections.min(
                     replicas,
                     Comparator.<Integer, Boolean>comparing(active::contains)
-                            .thenComparing(one -> crowding(without(replicas, one)))
+                            .thenComparingInt(one -> crowding(without(replicas, one)))
                             .thenComparing(one -> one.equals(replicas.get(0)))
-                            .thenComparing(one -> -load.getOrDefault(one, 0)));
-            replicas.remove(worst);
+                            .thenComparingInt(one -> -load.getOrDefault(one, 0)));
+            replicas.remove(/* element */ worst);
         }
     }
 
@@ -189,7 +189,7 @@ public final class Spread {
                     replicas,
                     Comparator.<Integer>comparingInt(one -> crowding(without(replicas, one)))
                             .thenComparing(one -> one.equals(replicas.get(0)))
-                            .thenComparing(one -> -load.getOrDefault(one, 0)));
+                            .thenComparingInt(one -> -load.getOrDefault(one, 0)));
             List<Integer> staying = without(replicas, from);
             Integer to = bestFor(shard, staying);
             if (to == null || crowding(with(staying, to)) >= crowding(replicas)) {

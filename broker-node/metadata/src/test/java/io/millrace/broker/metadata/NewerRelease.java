@@ -12,6 +12,6 @@ public final class NewerRelease {
     public static void raiseFormats(MetadataReplica leader, int formats) {
         MetadataEntry.Builder entry = MetadataEntry.newBuilder()
                 .setRaiseFormats(RaiseFormats.newBuilder().setFormats(formats));
-        var unused = leader.propose(entry, (image, any) -> null).join();
+        var _ = leader.propose(entry, (image, any) -> null).join();
     }
 }

@@ -172,7 +172,7 @@ final class LinkWorker implements AutoCloseable {
         isSourceLost = listed.fault() != null;
         SourceCluster cluster = listed.get();
         if (!cluster.id().equals(link.sourceClusterId())) {
-            var unused = link.paused()
+            var _ = link.paused()
                     ? null
                     : services.metadata().changeMirrors(MirrorCommands.putLink(link.withPaused(true), link));
             throw Faults.failed(
@@ -258,7 +258,7 @@ final class LinkWorker implements AutoCloseable {
     private void watchEnds(LinkPlan plan) {
         List<SourcePartition> partitions = plan.watchedPartitions();
         view = view.withEnds(view.ends().only(partitions));
-        var unused = bounds(partitions);
+        var _ = bounds(partitions);
     }
 
     /** Reads offsets at the source, and notes the ends. Needs the turn. */
@@ -318,7 +318,7 @@ final class LinkWorker implements AutoCloseable {
             return work.get();
         } finally {
             // A turn that has timed out must not let the next one pass those before it.
-            var unused = previous.thenAccept(turn::complete);
+            var _ = previous.thenAccept(turn::complete);
         }
     }
 
@@ -359,8 +359,8 @@ final class LinkWorker implements AutoCloseable {
     void awaitEnd() {
         if (!rounds.awaitEnd(END_PATIENCE)) {
             rounds.interrupt();
-            var unused = rounds.awaitEnd(END_PATIENCE);
+            var _ = rounds.awaitEnd(END_PATIENCE);
         }
-        var unused = ItemResult.attempt(() -> await(sourceClosed, END_PATIENCE));
+        var _ = ItemResult.attempt(() -> await(sourceClosed, END_PATIENCE));
     }
 }

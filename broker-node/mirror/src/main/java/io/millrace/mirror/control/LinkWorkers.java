@@ -61,7 +61,7 @@ final class LinkWorkers implements Controller {
             return worker;
         }
         term.check();
-        var unused = services.link(name);
+        var _ = services.link(name);
         throw Faults.unavailable(LinkEntry.resource(name), "The link is starting. Try again.");
     }
 

@@ -93,7 +93,7 @@ public final class Promotion {
             long missingNanos = worker.inTurn(TURN_PATIENCE, () -> attempt(worker));
             if (missingNanos > 0) {
                 worker.pause(missingNanos);
-                var unused = worker.inTurn(TURN_PATIENCE, () -> attempt(worker));
+                var _ = worker.inTurn(TURN_PATIENCE, () -> attempt(worker));
             }
         } catch (FaultException e) {
             if (Router.isFailover(e.fault().code())
@@ -294,7 +294,7 @@ public final class Promotion {
     private PromoteTopicsResponse awaitPromoted(Map<UUID, SortedMap<Integer, MirrorPartitionState>> before) {
         List<Topic> promoting =
                 requested().stream().filter(topic -> topic.mode().isPromoting()).toList();
-        var unused = services.topics().reconciler().await(promoting, services.deadline());
+        var _ = services.topics().reconciler().await(promoting, services.deadline());
         List<Topic> topics = requested();
         List<Topic> promoted = topics.stream()
                 .filter(topic -> topic.mode().is(Mirror.State.PROMOTED) && !uncopied.containsKey(topic.name()))

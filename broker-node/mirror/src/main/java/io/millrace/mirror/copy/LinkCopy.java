@@ -144,7 +144,7 @@ final class LinkCopy implements AutoCloseable {
                 .map(copy -> copy.origin().partition().topic())
                 .distinct()
                 .toList();
-        var unused = reader.cluster(topics).whenComplete((cluster, failure) -> {
+        var _ = reader.cluster(topics).whenComplete((cluster, failure) -> {
             isLocating = false;
             if (failure == null) {
                 waiting.forEach(copy -> copy.locate(cluster));
@@ -257,7 +257,7 @@ final class LinkCopy implements AutoCloseable {
             CompletableFuture<Map<SourcePartition, Reply<T>>> response,
             BiConsumer<Part, T> onValue) {
         busyBrokers.add(broker);
-        var unused = response.thenAccept(replies -> parts.forEach(part -> deliver(part, replies, onValue)))
+        var _ = response.thenAccept(replies -> parts.forEach(part -> deliver(part, replies, onValue)))
                 .whenComplete((nothing, failure) -> {
                     busyBrokers.remove(broker);
                     if (failure != null) {
@@ -268,14 +268,11 @@ final class LinkCopy implements AutoCloseable {
 
     private static <T> void deliver(Part part, Map<SourcePartition, Reply<T>> replies, BiConsumer<Part, T> onValue) {
         Reply<T> reply = replies.get(part.request().target().partition());
-        if (reply instanceof Reply.Value<T> found) {
-            onValue.accept(part, found.value());
-        } else if (reply instanceof Reply.Refused<T> refused) {
-            part.copy().onPartitionError(part.request(), refused.reason());
-        } else if (reply instanceof Reply.OutOfRange<T>) {
-            part.copy().onOutOfRange(part.request());
-        } else {
-            part.copy().end(part.request()); // a source that throttles omits partitions
+        switch (reply) {
+            case Reply.Value<T> found -> onValue.accept(part, found.value());
+            case Reply.Refused<T> refused -> part.copy().onPartitionError(part.request(), refused.reason());
+            case Reply.OutOfRange<T> _ -> part.copy().onOutOfRange(part.request());
+            case null, default -> part.copy().end(part.request()); // a source that throttles omits partitions
         }
     }
 

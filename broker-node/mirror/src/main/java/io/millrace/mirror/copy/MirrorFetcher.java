@@ -92,7 +92,7 @@ final class MirrorFetcher implements AutoCloseable {
     }
 
     private void pause(Duration time) throws InterruptedException {
-        var unused = closing.tryAcquire(time.toMillis(), TimeUnit.MILLISECONDS);
+        var _ = closing.tryAcquire(time.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     @Override

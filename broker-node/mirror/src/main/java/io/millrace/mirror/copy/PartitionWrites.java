@@ -73,7 +73,7 @@ final class PartitionWrites {
             queuedBytes -= bytes;
             sentBytes += bytes;
             sentBatches += batches.size();
-            var unused = result.whenComplete((done, failure) -> onResult.run());
+            var _ = result.whenComplete((done, failure) -> onResult.run());
         }
         return bytes;
     }

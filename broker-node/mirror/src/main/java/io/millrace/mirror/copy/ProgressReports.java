@@ -54,7 +54,7 @@ final class ProgressReports {
         }
         previous = current;
         entries.forEach((shard, some) -> PutMirrorProgress.split(some).forEach(command -> {
-            var unused = shard.execute(command, now + EVERY_NANOS);
+            var _ = shard.execute(command, now + EVERY_NANOS);
         }));
     }
 

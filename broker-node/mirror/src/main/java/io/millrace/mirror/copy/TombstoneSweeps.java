@@ -96,7 +96,7 @@ final class TombstoneSweeps {
             if (!finished.isEmpty()) {
                 List<Integer> numbers =
                         finished.stream().map(one -> one.id().number()).toList();
-                var unused = erasures.purge(topic, numbers, 0, new UntilStopped());
+                var _ = erasures.purge(topic, numbers, 0, new UntilStopped());
                 finished.forEach(one -> one.copy().purged());
             }
         } catch (FaultException e) {
@@ -131,7 +131,7 @@ final class TombstoneSweeps {
 
         @Override
         public void awaitCancellation(Duration timeout) throws InterruptedException {
-            var unused = stopped.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            var _ = stopped.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
         }
     }
 

@@ -151,7 +151,7 @@ public final class QueueCopy {
             imported.remove(queue.id());
             admin.add(topic, queue.withState(QueueEntry.State.CREATING), deadline());
         } else if (!known.equals(queue)) {
-            var unused = admin.metadata().topics().putQueue(topic.id(), queue);
+            var _ = admin.metadata().topics().putQueue(topic.id(), queue);
         }
         BitSet missing = new BitSet();
         missing.set(0, topic.partitions().size());

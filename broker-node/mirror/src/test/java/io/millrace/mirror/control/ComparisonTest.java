@@ -149,7 +149,7 @@ final class ComparisonTest {
             hasLeader = !offsets.get(1).equals("?");
             coverage = hasLeader ? Coverage.COMPLETE : Coverage.PARTIAL;
             here.setOffset(hasLeader ? Long.parseLong(offsets.get(1)) : 0);
-            var unused = sides();
+            var _ = sides();
         }
         assertState(state, state == State.MOVED ? "continued here" : "both sides");
         assertThat(describe(new SourceSettings(Map.of(), Map.of())).getWarningsList().stream()

@@ -52,7 +52,7 @@ class PartitionStatesTest {
             Topic writable = reconcile(cluster);
             SteppedBroker deposed = cluster.leader(1);
             cluster.elect(1, cluster.broker(deposed.member.id() % 3 + 1), 0, 60 * Simulation.SECONDS);
-            var unused = cluster.shard(1).shard.append(new PartitionId(ID, 0), TestBatches.plain("only here"), 0);
+            var _ = cluster.shard(1).shard.append(new PartitionId(ID, 0), TestBatches.plain("only here"), 0);
             admin.changeMirrors(MirrorCommands.setReadOnly(writable, true));
             List<Topic> readOnly = List.of(reconcile(cluster));
 

@@ -88,7 +88,7 @@ final class MirrorModel implements SteppedCluster.Observer {
     /** Returns the first violation of a run; empty: there is none. */
     static String failure(long seed) {
         try {
-            var unused = new MirrorModel(seed).run();
+            var _ = new MirrorModel(seed).run();
             return "";
         } catch (AssertionError e) {
             return String.valueOf(e.getMessage());
@@ -194,8 +194,7 @@ final class MirrorModel implements SteppedCluster.Observer {
                     List.of(new PartitionId(topic.id(), 0)),
                     List.of(),
                     Reassignment.Reason.MANUAL);
-            var unused =
-                    ItemResult.attempt(() -> cluster.metadata.admin().scale().begin(move));
+            var _ = ItemResult.attempt(() -> cluster.metadata.admin().scale().begin(move));
         }
     }
 
@@ -242,7 +241,7 @@ final class MirrorModel implements SteppedCluster.Observer {
                 Objects.requireNonNull(brokers.get(cluster.anyBroker().member.id()));
         busy = chosen.broker();
         CompletableFuture<Boolean> waited = chosen.broker().node.after(6 * Simulation.SECONDS);
-        var unused = waited.thenRun(() -> busy = null);
+        var _ = waited.thenRun(() -> busy = null);
         chosen.broker().node.pool().execute(() -> {
             try {
                 if (command.apply(chosen.mirroring()) instanceof PromoteTopicsResponse response) {

@@ -23,7 +23,7 @@ class MirrorModelTest {
 
     private static String trace(long seed) {
         MirrorModel model = new MirrorModel(seed);
-        var unused = model.run();
+        var _ = model.run();
         return model.simulation.trace();
     }
 

@@ -75,13 +75,13 @@ final class PartitionWriters {
 
     private void send(ShardCommand<?> command) {
         network.add(shard -> {
-            var unused = shard.execute(command, 0);
+            var _ = shard.execute(command, 0);
         });
     }
 
     private void send(NewBatch batch) {
         network.add(shard -> {
-            var unused = shard.append(batch, 0);
+            var _ = shard.append(batch, 0);
         });
     }
 
@@ -143,7 +143,7 @@ final class PartitionWriters {
 
     private void end(WriteMarkers markers) {
         network.add(shard -> {
-            var unused = shard.execute(markers, 0).thenAccept(outcome -> {
+            var _ = shard.execute(markers, 0).thenAccept(outcome -> {
                 if (outcome.result().equals(new MarkersWritten(true))) {
                     openTransactions.remove(markers);
                 }

@@ -209,7 +209,7 @@ public final class RecordDecoder {
         if (!parsing.isDone()) {
             throw new DecodingPausedException(parsing);
         }
-        var unused = parsing.join(); // If the parser was overloaded, the call fails.
+        var _ = parsing.join(); // If the parser was overloaded, the call fails.
         if (parser != null && !requested.contains(id)) {
             requested.add(id);
             parsing = CompletableFuture.runAsync(() -> load(catalog, id), parser);
@@ -223,7 +223,7 @@ public final class RecordDecoder {
     private void load(SchemaCatalog catalog, int id) {
         try {
             if (!isCancelled.getAsBoolean()) {
-                var unused = catalog.parsed(id);
+                var _ = catalog.parsed(id);
             }
         } catch (RegistryException invalid) {
             // The cache also keeps this result.

@@ -160,7 +160,9 @@ final class JsonCompatibility extends Comparison {
 
     /** Returns whether the writer has a bound above the limit (side 1) or below it (side -1). */
     private static boolean has(Intersection writer, String bound, BigDecimal limit, int side, boolean orEqual) {
-        return writer.get(bound).anyMatch(value -> side * value.decimalValue().compareTo(limit) >= (orEqual ? 0 : 1));
+        return writer.get(bound)
+                .map(value -> side * Integer.signum(value.decimalValue().compareTo(limit)))
+                .anyMatch(order -> order > 0 || (orEqual && order == 0));
     }
 
     private List<Problem> alternatives(String key, List<Subschema> choices, Intersection writer) {

@@ -22,7 +22,7 @@ final class Patterns {
     boolean isValid(String expression) {
         try {
             // The empty alternative disables an optimization of literals that takes quadratic time.
-            var unused = java.util.regex.Pattern.compile("|" + expression);
+            var _ = java.util.regex.Pattern.compile("|" + expression);
             return true;
         } catch (IllegalArgumentException notJava) {
             try {

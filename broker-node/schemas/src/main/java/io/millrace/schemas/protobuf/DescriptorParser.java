@@ -1,7 +1,7 @@
 package io.millrace.schemas.protobuf;
 
 import static com.google.common.base.Preconditions.checkArgument;
-import static java.util.Comparator.comparing;
+import static java.util.Comparator.comparingInt;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.DescriptorProtos.DescriptorProto;
@@ -38,7 +38,7 @@ record DescriptorParser(boolean isProto3) {
     private static final Pattern SCALAR = Pattern.compile("double|float|bool|string|bytes|([us]?int|s?fixed)(32|64)");
     private static final Pattern UNDERSCORES = Pattern.compile("_+([a-z]?)");
     private static final Comparator<Location> TEXT_ORDER =
-            comparing(Location::getLine).thenComparing(Location::getColumn);
+            comparingInt(Location::getLine).thenComparingInt(Location::getColumn);
 
     static FileDescriptorProto.Builder parse(String preparedText) {
         var source = ProtoParser.Companion.parse(Location.get("line"), preparedText);

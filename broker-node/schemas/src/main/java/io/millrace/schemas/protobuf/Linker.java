@@ -89,7 +89,7 @@ final class Linker {
     }
 
     private FileDescriptor imported(String name) {
-        return files.computeIfAbsent(name, unused -> {
+        return files.computeIfAbsent(name, _ -> {
             FileDescriptor file = BuiltInImports.find(name);
             if (file == null) {
                 throw new IllegalArgumentException("the import \"" + name + "\" needs a reference with that name");

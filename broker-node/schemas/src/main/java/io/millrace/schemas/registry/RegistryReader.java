@@ -55,7 +55,7 @@ record RegistryReader(MetadataShard metadata, Partitions partitions, Router rout
     /** Blocks until it has a view with every record that was acknowledged before the call. */
     RegistryView catchUp(Namespace namespace, RegistryView known) {
         if (topic(namespace) == null) {
-            var unused = partitions.currentImage(RESOURCE); // fails at once if the metadata has no leader
+            var _ = partitions.currentImage(RESOURCE); // fails at once if the metadata has no leader
             metadata.catchUp();
         }
         Topic topic = topic(namespace);

@@ -49,7 +49,7 @@ final class RegistryViews {
             return RegistryView.NO_TOPIC;
         }
         if (reader.router().clock().getAsLong() - view.readNanos() > REFRESH_NANOS && !reading.contains(namespace)) {
-            var unused = nextRead(namespace);
+            var _ = nextRead(namespace);
         }
         return view;
     }
@@ -107,7 +107,7 @@ final class RegistryViews {
     private synchronized void end(Namespace namespace) {
         reading.remove(namespace);
         if (waiting.containsKey(namespace)) {
-            var unused = nextRead(namespace);
+            var _ = nextRead(namespace);
         }
     }
 }

@@ -107,7 +107,7 @@ final class RegistryWriter {
             turn.unlock();
         }
         try {
-            var unused = views.awaitCurrent(namespace, deadlineNanos);
+            var _ = views.awaitCurrent(namespace, deadlineNanos);
         } catch (FaultException e) {
             LOG.debug("A change of the schema registry is stored, but not cached yet", e);
         }
@@ -126,7 +126,7 @@ final class RegistryWriter {
                 continue;
             }
             if (view.endOffset() == 0 && isUnconfigured(topic)) {
-                var unused = core.topics()
+                var _ = core.topics()
                         .alter(Caller.BROKER.in(namespace), SchemasTopic.NAME, SchemasTopic.SETTINGS, List.of(), false);
                 continue;
             }
@@ -176,7 +176,7 @@ final class RegistryWriter {
     private void createTopic(Namespace namespace, Retry backoff, long deadlineNanos) {
         try {
             var request = new Topics.Request(SchemasTopic.NAME, 1, 0, null, SchemasTopic.SETTINGS, "");
-            var unused = core.topics().create(Caller.BROKER.in(namespace), request, false, deadlineNanos);
+            var _ = core.topics().create(Caller.BROKER.in(namespace), request, false, deadlineNanos);
         } catch (FaultException e) {
             if (e.fault().code() != ErrorCode.TOPIC_ALREADY_EXISTS
                     && !e.fault().code().isRetryable()) {
@@ -202,7 +202,7 @@ final class RegistryWriter {
                         record.key().toByteArray(),
                         value == null ? null : value.toByteArray());
             }
-            var unused = router.await(
+            var _ = router.await(
                     deadlineNanos, scope -> appends.append(scope, topic, batch.build(Compression.NONE), expectedEnd));
         }
     }

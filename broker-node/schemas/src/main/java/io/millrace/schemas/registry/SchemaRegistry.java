@@ -201,16 +201,16 @@ public final class SchemaRegistry {
 
     /** Takes over the topic of another registry, even if some of its records have problems. */
     public Adoption adopt(Caller caller, boolean dryRun) {
-        var unused = core.topics().alter(caller, SchemasTopic.NAME, SchemasTopic.SETTINGS, List.of(), true);
+        var _ = core.topics().alter(caller, SchemasTopic.NAME, SchemasTopic.SETTINGS, List.of(), true);
         RegistryState state = currentState(caller);
         Topic topic = reader.topic(caller.namespace());
         boolean wasOwned = topic != null && SchemasTopic.isOwned(topic);
         AdoptionCheck check = new AdoptionCheck(resolver(state, router.deadline(ADOPTION_TIMEOUT)));
         if (!dryRun && !wasOwned) {
-            var unusedTopic = core.topics().alter(caller, SchemasTopic.NAME, SchemasTopic.SETTINGS, List.of(), false);
+            var _ = core.topics().alter(caller, SchemasTopic.NAME, SchemasTopic.SETTINGS, List.of(), false);
         }
         if (!dryRun && RegistryWriter.readOnlyReason(reader.topic(caller.namespace())) == null) {
-            var unusedEpoch = write(
+            var _ = write(
                     caller,
                     Operation.ALTER_CONFIGS,
                     null,

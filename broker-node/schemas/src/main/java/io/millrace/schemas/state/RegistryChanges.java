@@ -57,7 +57,7 @@ public record RegistryChanges(SchemaResolver resolver, long maxHeapBytes) {
         }
         requireValidName(subject);
         requireWritable(subject);
-        var unused = resolver.parse(candidate.source()); // Readers will parse the stored text.
+        var _ = resolver.parse(candidate.source()); // Readers will parse the stored text.
         boolean isImport = state().mode(subject) == Mode.IMPORT;
         SchemaVersion added = isImport ? imported(request, candidate) : next(request, candidate, epoch);
         List<RegistryRecord> records = new ArrayList<>();

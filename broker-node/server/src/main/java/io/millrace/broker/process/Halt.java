@@ -35,7 +35,7 @@ public final class Halt implements FailStop {
 
     private static void killLater() {
         try {
-            Process unused = startWatchdog(ProcessHandle.current().pid(), PATIENCE_SECONDS);
+            Process _ = startWatchdog(ProcessHandle.current().pid(), PATIENCE_SECONDS);
         } catch (IOException e) {
             LOG.warn("Failed to start the watchdog that kills the process; the process may not exit", e);
         }

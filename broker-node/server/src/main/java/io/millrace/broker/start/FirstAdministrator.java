@@ -50,7 +50,7 @@ record FirstAdministrator(String name, ConfiguredFile file) {
     /** Throws a {@link ConfigException} if the password is needed, and its file is unusable. */
     void check(Logins logins, AccessImage access) {
         if (logins.isPossible() && access.users().isEmpty()) {
-            var unused = password();
+            var _ = password();
         }
     }
 
@@ -60,7 +60,7 @@ record FirstAdministrator(String name, ConfiguredFile file) {
             LOG.warn("Ignoring admin.password-file, because a broker that is not secured has no users");
         } else if (access.users().isEmpty()) {
             Caller local = logins.checked(Access.LOCAL_ADMINISTRATOR, "", new Credential.Checked());
-            var unused = logins.admin().createUser(local, name, User.Method.PASSWORD, List.of(), true, password());
+            var _ = logins.admin().createUser(local, name, User.Method.PASSWORD, List.of(), true, password());
             LOG.info("Created the administrator {} with the password in {}", name, file.path());
         } else if (access.user(name) == null) {
             LOG.info("Not creating the administrator {}, because the cluster already has users", name);

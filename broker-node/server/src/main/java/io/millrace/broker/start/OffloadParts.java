@@ -65,7 +65,7 @@ final class OffloadParts {
 
     /** A broker without an object store still has to know whether the cluster needs one. */
     static void startWithoutStore(Host host, ClusterRole role, CoreParts built) {
-        var unused = reportDisk(host, role, built.core());
+        var _ = reportDisk(host, role, built.core());
         new LedOffloads(
                         role.own().shards()::shards,
                         host.view()::image,

@@ -69,7 +69,7 @@ record SingleBrokerBootstrap(OwnReplicas own, Semaphore metadataLed, LongSupplie
                 LOG.info("A metadata change failed during startup; will retry: {}", e.fault());
             }
             try {
-                var unused = metadataLed.tryAcquire(RETRY_MILLIS, TimeUnit.MILLISECONDS);
+                var _ = metadataLed.tryAcquire(RETRY_MILLIS, TimeUnit.MILLISECONDS);
             } catch (InterruptedException e) {
                 throw cutOff("shard/0", e);
             }

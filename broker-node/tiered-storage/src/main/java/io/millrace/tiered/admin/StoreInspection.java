@@ -66,7 +66,7 @@ public record StoreInspection(Repositories repositories) {
     /** Lists the store. If the cluster has a repository, also reads it, and writes and deletes an object there. */
     public TestObjectStoreResponse test() {
         try {
-            var unused = repositories.store().folders();
+            var _ = repositories.store().folders();
             repositories.findCurrent().ifPresent(Repository::probe);
             return TestObjectStoreResponse.newBuilder()
                     .addAllWarnings(repositories.store().warnings())

@@ -157,7 +157,7 @@ final class BackupLeader implements Controller {
     /** Takes a restore point now. On the thread of the backups. */
     Manifest create() {
         return reporting(Work.BACKUP, () -> {
-            var unused = prepare();
+            var _ = prepare();
             return backups.take();
         });
     }
@@ -168,7 +168,7 @@ final class BackupLeader implements Controller {
             notice.created();
         }
         backups.vacate(List.of());
-        var unused = prepare();
+        var _ = prepare();
         Stream.of(Work.values()).forEach(work -> status.ended(work, null));
         nextBackupNanos = services.now();
         findDependencies();
@@ -233,7 +233,7 @@ final class BackupLeader implements Controller {
     /** See {@link Pruning#run}. On the thread of the cleanup. */
     void prune(Supplier<Manifest> backup) {
         if (term.image().backups().current() == 0) {
-            var unused = backup.get();
+            var _ = backup.get();
         }
         new Pruning(services, term, backups, cleanup).run(backup);
         status.ended(Work.CLEANUP, null);

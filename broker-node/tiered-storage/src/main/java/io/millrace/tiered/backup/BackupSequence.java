@@ -130,14 +130,14 @@ final class BackupSequence {
 
     /** Takes a restore point, unless the last one is current; the store then gets no request. */
     void takeIfChanged() {
-        var unused = ownership.writable();
+        var _ = ownership.writable();
         planRepairs();
         long asOfMillis = term.nowMillis();
         Map<Integer, BrokerCalls.Leader> leaders = leaders();
         if (isCurrent(leaders) && !wantsFull.get() && nextVacated().isEmpty()) {
             status.unchanged(asOfMillis);
         } else {
-            var unusedPoint = take(SCHEDULED_ATTEMPTS);
+            var _ = take(SCHEDULED_ATTEMPTS);
         }
     }
 
@@ -180,7 +180,7 @@ final class BackupSequence {
 
     private Manifest take(int attempts, boolean isFull) {
         for (int attempt = 1; ; attempt++) {
-            var unused = ownership.checkedManifests(ownership.writable(), Long.MAX_VALUE);
+            var _ = ownership.checkedManifests(ownership.writable(), Long.MAX_VALUE);
             Map<Integer, BrokerCalls.Leader> leaders = leaders();
             BackupState.Begun begun = begin();
             // A change of the repository that has timed out may have been applied just before the backup began.

@@ -149,7 +149,7 @@ record Cleanup(
     /** Makes a restore point the oldest one. That also proves that neither a clone nor a later leader has taken over. */
     BackupState keepFrom(Repository repository, long restorePoint) {
         check(repository);
-        var unused = ownership().checkedManifests(repository, Long.MAX_VALUE);
+        var _ = ownership().checkedManifests(repository, Long.MAX_VALUE);
         term.metadata().changeBackups(BackupCommand.newBuilder().setKeepFrom(restorePoint));
         return term.image().backups();
     }

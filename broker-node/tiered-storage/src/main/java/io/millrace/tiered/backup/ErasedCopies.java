@@ -40,7 +40,7 @@ public final class ErasedCopies implements BackupErasures.Store {
     @Override
     public synchronized void backUpAfter(long number) {
         if (commands.status().getNewest().getNumber() <= number) {
-            var unused = commands.run(Action.CREATE);
+            var _ = commands.run(Action.CREATE);
         }
     }
 

@@ -164,7 +164,7 @@ record Pruning(BackupServices services, MetadataTerm term, BackupSequence backup
                                 + " `millrace verify --deep`, and try again.");
             }
             backups.vacate(survey.erased());
-            var unused = backup.get();
+            var _ = backup.get();
             if (backups.lacksSpaceToVacate()) {
                 throw StoreFaults.full("There is no room to replace the packs that have erased records.");
             }

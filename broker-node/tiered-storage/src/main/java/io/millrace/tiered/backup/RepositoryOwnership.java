@@ -115,7 +115,7 @@ record RepositoryOwnership(BackupServices services, MetadataTerm term) {
                                             .setNumber(found.number())
                                             .setToken(found.token()))));
             lockIfFenced();
-            var unused = writable();
+            var _ = writable();
         }
     }
 

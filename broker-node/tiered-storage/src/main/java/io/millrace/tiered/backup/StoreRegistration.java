@@ -53,7 +53,7 @@ public final class StoreRegistration {
         ClusterImage image = metadata.image();
         String url = repositories == null ? "" : repositories.url();
         if (!url.equals(image.backups().urls().getOrDefault(broker, ""))) {
-            var unused = metadata.changeBackups(BackupCommand.newBuilder()
+            var _ = metadata.changeBackups(BackupCommand.newBuilder()
                     .setRegisterUrl(
                             BackupRow.StoreUrl.newBuilder().setBroker(broker).setUrl(url)));
         }
@@ -68,7 +68,7 @@ public final class StoreRegistration {
             withoutNeed = problem.isEmpty() ? state : withoutNeed;
         } else if (repositories != null && state.current() != readable) {
             try {
-                var unused = repositories.get(state.current()).clusterId();
+                var _ = repositories.get(state.current()).clusterId();
                 readable = state.current();
             } catch (ObjectStoreException e) {
                 problem = String.valueOf(e.getMessage());

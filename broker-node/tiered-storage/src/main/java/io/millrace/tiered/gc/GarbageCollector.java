@@ -42,7 +42,7 @@ public record GarbageCollector(Repository repository, int number, OverlappedRead
         long kept = oldest.id().number();
         PackUsage usage = PackUsage.read(repository, oldest, check);
         Set<ObjectId> parts = oldest.parts().stream().map(SnapshotPart::id).collect(Collectors.toSet());
-        var unused = commit.get();
+        var _ = commit.get();
 
         List<ObjectId> locks = new ArrayList<>(repository.lockIds());
         List<ManifestId> earlier = repository

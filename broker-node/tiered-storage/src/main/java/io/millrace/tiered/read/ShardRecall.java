@@ -316,7 +316,7 @@ final class ShardRecall {
                     .filter(one -> mayChange(one.getKey().partition()))
                     .map(one -> new Downloaded(one.getKey().block(), one.getValue()))
                     .toList();
-            var unused = shard.blockCommands().recall(recalled);
+            var _ = shard.blockCommands().recall(recalled);
             return recalled.stream()
                     .map(Downloaded::block)
                     .filter(shard.blockIndex()::isUploaded)

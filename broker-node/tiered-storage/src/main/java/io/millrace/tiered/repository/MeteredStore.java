@@ -78,7 +78,7 @@ public final class MeteredStore implements ObjectStore {
 
     @Override
     public void put(String key, ByteBuffer bytes) {
-        var unused = metered(Operation.PUT, () -> {
+        var _ = metered(Operation.PUT, () -> {
             store.put(key, bytes);
             return key;
         });
@@ -111,7 +111,7 @@ public final class MeteredStore implements ObjectStore {
 
     @Override
     public void delete(String key) {
-        var unused = metered(Operation.DELETE, () -> {
+        var _ = metered(Operation.DELETE, () -> {
             store.delete(key);
             return key;
         });

@@ -92,7 +92,7 @@ final class RestoreRun {
             Map<ByteString, UUID> groups = forEachGroup(this::createGroup);
             writePartitions(withTopics, groups, skipsOffsets ? RestoredGaps.read(point, mapping) : RestoredGaps.NONE);
             // Only now are they Kafka groups, which expire unless they have positions.
-            var unused = forEachGroup(
+            var _ = forEachGroup(
                     (scope, group) -> complete(scope, group, Objects.requireNonNull(groups.get(group.getId()))));
             if (isWholeCluster) {
                 RestoredAccess access = RestoredAccess.of(point, point.newest().point(), runningImage());
@@ -208,7 +208,7 @@ final class RestoreRun {
 
     private void advance(int partitions) {
         restoredPartitions += partitions;
-        var unused = runningImage();
+        var _ = runningImage();
         if (cluster.nanos().getAsLong() - reportedNanos >= REPORT_NANOS) {
             entries.report(restoredPartitions, "");
             reportedNanos = cluster.nanos().getAsLong();

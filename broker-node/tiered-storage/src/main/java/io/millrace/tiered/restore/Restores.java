@@ -283,7 +283,7 @@ public final class Restores {
         ClusterImage before =
                 isWholeCluster ? changed(image, RestoreChanges.setNamespaces(image, mapping.namespaces())) : image;
         QueueCopies copies = new QueueCopies(before);
-        var unused = changed(
+        var _ = changed(
                 before,
                 RestoreChanges.addTopics(
                         before, topics.stream().map(copies::renamed).toList()));

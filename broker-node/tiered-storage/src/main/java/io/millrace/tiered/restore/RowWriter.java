@@ -92,7 +92,7 @@ final class RowWriter {
         if (parts.isEmpty()) {
             return;
         }
-        var unused = execute(new RestoreRows(
+        var _ = execute(new RestoreRows(
                 RestoreRowsCommand.newBuilder().addAllParts(parts).build()));
         outcomes.forEach((outcome, partitions) -> WriteMarkers.split(
                         outcome.producerId(), RestoreRows.TRANSACTION_NUMBER, outcome.commits(), partitions)

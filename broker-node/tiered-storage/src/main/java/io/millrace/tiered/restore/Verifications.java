@@ -97,7 +97,7 @@ public final class Verifications {
     /** Verifies the cluster's newest restore point, with a bounded sample of its packs and of those that were damaged. */
     public void sample(long written, RandomGenerator random, Listener listener) {
         Job job = new Job(usage -> sample(usage, metadata.image().backups().damagedPacks(), random), listener, false);
-        var unused = running.run(() -> verifyNewest(written, job));
+        var _ = running.run(() -> verifyNewest(written, job));
     }
 
     /** Includes the oldest pack, which a lifecycle rule would affect first, and the newest, which shows corrupted uploads. */
@@ -184,7 +184,7 @@ public final class Verifications {
     /** The {@link PackListing} reports a missing description. */
     private static Optional<String> descriptionDamage(Repository repository) {
         try {
-            var unused = repository.clusterId();
+            var _ = repository.clusterId();
         } catch (ObjectStoreException e) {
             if (!e.isLoss()) {
                 throw e;
@@ -266,7 +266,7 @@ public final class Verifications {
         }
         if (repositories.isUsable()) {
             verified.getVerificationBuilder().setTimeMillis(clock.millis());
-            var unused = metadata.changeBackups(BackupCommand.newBuilder().setVerified(verified));
+            var _ = metadata.changeBackups(BackupCommand.newBuilder().setVerified(verified));
         }
     }
 }

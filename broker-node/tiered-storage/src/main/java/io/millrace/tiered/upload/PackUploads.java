@@ -65,11 +65,11 @@ final class PackUploads {
         if (replaces) {
             run.repository().putVerifiedPack(id, pack);
         } else {
-            var unusedSize = run.repository().putPack(id, pack);
+            var _ = run.repository().putPack(id, pack);
         }
         pack = new PackWriter();
         id = run.newObjectId();
-        var unusedCount = shard.blockCommands().commit(run.number(), blocks);
+        var _ = shard.blockCommands().commit(run.number(), blocks);
         blocks.forEach(block -> uploaded.accept(block.block()));
         blocks.clear();
     }

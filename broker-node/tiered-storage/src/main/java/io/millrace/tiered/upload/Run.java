@@ -83,7 +83,7 @@ final class Run {
 
     /** A repository that cannot be checked must not stop the backups. */
     private boolean isAbsent(int number) {
-        var unused = repository();
+        var _ = repository();
         try {
             return !repositories.get(number).exists();
         } catch (ObjectStoreException e) {

@@ -118,7 +118,7 @@ public final class Uploads implements AutoCloseable {
     private QueryBackupResponse query(QueryBackupRequest request) {
         if (!request.getProbedRepository().isEmpty()) {
             try {
-                var unused = repositories
+                var _ = repositories
                         .get(IdBytes.requested(request.getProbedRepository()))
                         .clusterId();
             } catch (ObjectStoreException e) {
@@ -237,7 +237,7 @@ public final class Uploads implements AutoCloseable {
                     Repositories.RESOURCE, "The broker has restarted, or has begun a later backup meanwhile.");
         }
         CompletableFuture<Boolean> timer = scope.clock().after(POLL_NANOS);
-        var unused = CompletableFuture.allOf(awaited.reports().toArray(CompletableFuture<?>[]::new))
+        var _ = CompletableFuture.allOf(awaited.reports().toArray(CompletableFuture<?>[]::new))
                 .whenComplete((done, failure) -> timer.complete(false));
         return scope.resume(timer)
                 .thenApply(isExpired -> isExpired

@@ -88,7 +88,7 @@ class GarbageCollectorTest {
 
     @Test
     void deletesSeveralObjectsAtOnce() {
-        var unused = putPacks();
+        var _ = putPacks();
         var collector = new GarbageCollector(slowRepository(), REPOSITORY, OVERLAPPED, () -> {});
 
         assertThat(overlapping(Operation.DELETE, () -> collector.collect(second, () -> BackupState.NONE)))
@@ -134,7 +134,7 @@ class GarbageCollectorTest {
                 LongStream.range(1, 20).mapToObj(i -> new ObjectId(1, i)).toArray(ObjectId[]::new);
         for (ObjectId id : packs) {
             PackWriter pack = new PackWriter();
-            var unused = pack.add(
+            var _ = pack.add(
                     "orders",
                     PackIndex.Block.newBuilder().setTopicId(IdBytes.of(TOPIC)).setLastOffset(id.random()),
                     ByteBuffer.allocate(1));

@@ -137,7 +137,7 @@ final class BackupModel {
     /** Returns the violation in a run; empty if there is none. */
     static String failure(long seed) {
         try {
-            var unused = run(seed);
+            var _ = run(seed);
             return "";
         } catch (AssertionError e) {
             return String.valueOf(e.getMessage());
@@ -249,8 +249,7 @@ final class BackupModel {
                 .map(block -> new Downloaded(block, cluster.bytes(block)))
                 .toList();
         later(() -> {
-            var unused =
-                    owner.shard().blockCommands().proposeRecall(some).thenAccept(result -> recalls += result.changed());
+            var _ = owner.shard().blockCommands().proposeRecall(some).thenAccept(result -> recalls += result.changed());
         });
     }
 
@@ -287,7 +286,7 @@ final class BackupModel {
 
         void step() {
             if (steps.step()) {
-                var unused = commit.thenRun(() -> simulation.after(simulation.between(1, 500 * MICROS), this::step));
+                var _ = commit.thenRun(() -> simulation.after(simulation.between(1, 500 * MICROS), this::step));
             } else {
                 entries.cancel(id, "The move was not committed.");
                 shards.forEach(shard -> entries.confirm(id, shard.id()));
@@ -301,7 +300,7 @@ final class BackupModel {
         long producer = ++lastNumber;
         NewBatch batch =
                 new NewBatch(id, TestBatches.transactional(producer, 0, 0, "k" + producer, ""), NewBatch.ANY_END);
-        var unused = cluster.owner(id).shard().append(batch.in(new TransactionTag("t" + producer, 1)), 0);
+        var _ = cluster.owner(id).shard().append(batch.in(new TransactionTag("t" + producer, 1)), 0);
         WriteMarkers end = new WriteMarkers(producer, 1, simulation.chance(50), List.of(id));
         simulation.after(
                 simulation.between(1, 20 * SECONDS), () -> cluster.owner(id).send(end));
@@ -343,7 +342,7 @@ final class BackupModel {
             if (last != null) {
                 causes.put(key, last);
             }
-            var unused = cluster.owner(id)
+            var _ = cluster.owner(id)
                     .shard()
                     .append(id, TestBatches.keyed(key, ""), 0)
                     .thenAccept(appended -> last = new Place(id.number(), appended.baseOffset()))

@@ -15,19 +15,19 @@ class BackupModelTest {
     @Seeds(20)
     @AlsoNightly
     void backupsKeepTheirInvariants(long seed) {
-        var unused = BackupModel.run(seed);
+        var _ = BackupModel.run(seed);
     }
 
     @Seeds(12)
     @AlsoNightly
     void collectionsDeleteNothingThatIsNeeded(long seed) {
-        var unused = CollectionModel.run(seed);
+        var _ = CollectionModel.run(seed);
     }
 
     @ParameterizedTest
     @EnumSource
     void aRaceDeletesNothingThatIsNeeded(Races.Race race) {
-        var unused = CollectionModel.run(0, race, 0);
+        var _ = CollectionModel.run(0, race, 0);
     }
 
     @Test

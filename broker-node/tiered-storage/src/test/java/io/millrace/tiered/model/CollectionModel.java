@@ -38,7 +38,7 @@ final class CollectionModel {
     /** Returns the violation in a run; empty if there is none. */
     static String failure(long seed) {
         try {
-            var unused = run(seed);
+            var _ = run(seed);
             return "";
         } catch (AssertionError e) {
             return String.valueOf(e.getMessage());

@@ -204,7 +204,7 @@ final class ModelCluster {
     /** Creates a topic. It never becomes ready if a fault loses one of its commands. */
     CompletableFuture<UUID> createTopic(int partitions) {
         UUID id = world.newId();
-        var unused = metadata.admin()
+        var _ = metadata.admin()
                 .topics()
                 .create(List.of(new ClusterImage.NewTopic(
                         id,

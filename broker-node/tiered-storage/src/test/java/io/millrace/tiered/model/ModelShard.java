@@ -83,7 +83,7 @@ final class ModelShard {
     }
 
     void send(ShardCommand<?> command) {
-        var unused = shard().execute(command, 0);
+        var _ = shard().execute(command, 0);
     }
 
     void elect() {

@@ -120,12 +120,12 @@ final class Races {
     }
 
     private void deposedCollector() {
-        var unused = pointOfDeletedTopic();
+        var _ = pointOfDeletedTopic();
         interruptCollection(1, () -> original.elect(2));
     }
 
     private void deposedReader() {
-        var unused = pointOfNewTopic();
+        var _ = pointOfNewTopic();
         original.elect(2);
         settle();
         backUp(original);
@@ -162,7 +162,7 @@ final class Races {
     }
 
     private void expiredPoint() {
-        var unused = pointOfNewTopic();
+        var _ = pointOfNewTopic();
         ModelCluster clone = startClone();
         simulation.runUntil(clone.leader().init());
         backUp(clone);
@@ -175,7 +175,7 @@ final class Races {
     }
 
     private void fencedClone() {
-        var unused = pointOfNewTopic();
+        var _ = pointOfNewTopic();
         ModelCluster clone = startClone();
         backUpWithoutTopics(original);
         simulation.runUntil(clone.leader().checkOwnership());
@@ -191,7 +191,7 @@ final class Races {
     }
 
     private void lateInit() {
-        var unused = pointOfNewTopic();
+        var _ = pointOfNewTopic();
         original.metadata.stallCommits(7 * SECONDS);
         simulation.runUntil(original.leader().init());
         backUp(original);
@@ -199,7 +199,7 @@ final class Races {
     }
 
     private void lateCommit() {
-        var unused = pointOfNewTopic();
+        var _ = pointOfNewTopic();
         simulation.runUntil(original.leader().init());
         backUp(original);
         cleanUp(original);

@@ -116,17 +116,17 @@ public final class EndingQueues extends Activity {
         private void endRules() throws InterruptedException {
             boolean staysOpen = end == End.REMOVE_POLICY || end == End.CHANGE_POLICY;
             boolean hasBacklog = death == Death.REJECT && publish(List.of(staysOpen ? Fate.WAITING : Fate.DROPPED));
-            if (end == End.EXPIRE) {
-                steps.until("await the expiry of " + queue, channel -> {
-                    // A paused broker may still apply an earlier attempt to set the first policy.
-                    setPolicy(queue, Map.of("expires", 1L));
-                    return testbed.client().queues().list().stream()
-                            .noneMatch(one -> one.name().equals(queue));
-                });
-            } else if (end == End.REMOVE_POLICY) {
-                removePolicy();
-            } else if (end == End.CHANGE_POLICY) {
-                setPolicy(dead, Map.of());
+            switch (end) {
+                case EXPIRE ->
+                    steps.until("await the expiry of " + queue, channel -> {
+                        // A paused broker may still apply an earlier attempt to set the first policy.
+                        setPolicy(queue, Map.of("expires", 1L));
+                        return testbed.client().queues().list().stream()
+                                .noneMatch(one -> one.name().equals(queue));
+                    });
+                case REMOVE_POLICY -> removePolicy();
+                case CHANGE_POLICY -> setPolicy(dead, Map.of());
+                case DELETE, DELETE_ROUTED -> {}
             }
             if (staysOpen && hasBacklog) {
                 consume();

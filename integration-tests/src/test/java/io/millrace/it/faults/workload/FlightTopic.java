@@ -62,7 +62,7 @@ final class FlightTopic {
             try (var producer = KafkaClients.producer(round.testbed(), "compression.type=" + compression)) {
                 for (long number = 0; running.getAsBoolean(); number++) {
                     Flight flight = next(number);
-                    var unused = producer.send(KafkaClients.record(name, flight), (stored, error) -> {
+                    var _ = producer.send(KafkaClients.record(name, flight), (stored, error) -> {
                         if (error == null) {
                             acknowledged(flight, stored.partition(), stored.offset());
                         } else {

@@ -54,7 +54,7 @@ public final class KafkaTransactions extends ExactlyOnceCopy {
             producer.beginTransaction();
             for (var record : records) {
                 for (String output : List.of(left, right)) {
-                    var unused = producer.send(KafkaClients.record(output, Flight.parse(record.value())));
+                    var _ = producer.send(KafkaClients.record(output, Flight.parse(record.value())));
                 }
             }
             producer.flush();

@@ -63,7 +63,7 @@ public final class NativeTransactions extends ExactlyOnceCopy {
         Waits.pause(random.nextInt(200));
         if (random.nextInt(100) == 0) {
             // The successor of a crashed worker fences it in the same way.
-            var unused = testbed.client().transactions(id + "-0");
+            var _ = testbed.client().transactions(id + "-0");
         } else if (random.nextInt(10) == 0) {
             throw RetryAfterException.notYet("a random abort", Duration.ZERO);
         }

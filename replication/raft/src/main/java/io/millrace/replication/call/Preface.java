@@ -20,7 +20,7 @@ final class Preface extends ByteToMessageDecoder {
 
     @Override
     public void channelActive(ChannelHandlerContext context) {
-        var unused = context.executor()
+        var _ = context.executor()
                 .schedule(
                         () -> {
                             if (!context.isRemoved()) {

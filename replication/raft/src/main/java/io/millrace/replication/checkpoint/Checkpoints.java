@@ -174,7 +174,7 @@ public final class Checkpoints {
     /** Reads any range of a file, like {@link CheckpointSource#request}. Throws the same as {@link #checksums}. */
     public void read(UUID id, String file, long offset, ByteBuffer target) {
         OpenCheckpoint used = use(id);
-        var unused = reading(id, file, () -> {
+        var _ = reading(id, file, () -> {
             used.read(file, offset, target);
             return true;
         });

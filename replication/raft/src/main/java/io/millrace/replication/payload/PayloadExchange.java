@@ -139,7 +139,7 @@ public final class PayloadExchange implements PeerListener, AutoCloseable {
 
     private void sweepSoon() {
         if (isSweeping.compareAndSet(false, true) && !sweeper.isShutdown()) {
-            var unused = sweeper.schedule(this::sweep, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
+            var _ = sweeper.schedule(this::sweep, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 
@@ -187,18 +187,17 @@ public final class PayloadExchange implements PeerListener, AutoCloseable {
 
     private void start(PeerStreams peers, ShardPayloads payloads, Pull pull) {
         long timeoutNanos = Math.max(PULL_TIMEOUT_NANOS, ShardPayloads.transferNanos(pull.length()));
-        var unused = peers.pull(pull.broker(), pull.id(), pull.crc(), timeoutNanos)
-                .whenComplete((payload, failure) -> {
-                    if (payload != null) {
-                        payloads.arrived(payload, /* isPulled= */ true, nanos.getAsLong());
-                    }
-                    payloads.pulled(pull, payload == null && failure == null, nanos.getAsLong());
-                    if (payload != null) {
-                        // Request the next payloads at once, so that a returning replica catches up at the speed of the
-                        // network, not of the sweep.
-                        pull(payloads);
-                    }
-                });
+        var _ = peers.pull(pull.broker(), pull.id(), pull.crc(), timeoutNanos).whenComplete((payload, failure) -> {
+            if (payload != null) {
+                payloads.arrived(payload, /* isPulled= */ true, nanos.getAsLong());
+            }
+            payloads.pulled(pull, payload == null && failure == null, nanos.getAsLong());
+            if (payload != null) {
+                // Request the next payloads at once, so that a returning replica catches up at the speed of the
+                // network, not of the sweep.
+                pull(payloads);
+            }
+        });
     }
 
     private void pull(ShardPayloads payloads) {

@@ -117,7 +117,8 @@ final class FollowerAppender extends LogAppenderBase {
         this.broker = RaftVoter.brokerId(follower.getId().toString());
         this.progress = machine.followers()
                 .track(server.getInfo().getCurrentTerm(), follower.getId().toString());
-        // Ratis restarts a failed appender at index 0. If that is purged, a voter that needs no checkpoint gets no entries.
+        // Ratis restarts a failed appender at index 0. If that is purged, a voter that needs no checkpoint gets no
+        // entries.
         if (follower.getNextIndex() == 0
                 && server.getRaftLog().getStartIndex() > 0
                 && server.getRaftConf().getPeer(follower.getId()) != null) {
@@ -318,7 +319,7 @@ final class FollowerAppender extends LogAppenderBase {
         getFollower().updateLastRpcSendTime(entries.isEmpty());
         long first = entries.isEmpty() ? -1 : entries.get(0).getIndex();
         Timestamp sent = Timestamp.currentTime();
-        var unused = calls.append(request, Thread.currentThread() == thread).whenComplete((reply, failure) -> {
+        var _ = calls.append(request, Thread.currentThread() == thread).whenComplete((reply, failure) -> {
             if (counted == null) {
                 current.heartbeats.decrementAndGet();
             } else {

@@ -245,11 +245,10 @@ final class RaftGroupAdmin {
      */
     void stepDown() {
         log.warn("{}: failed to transfer leadership; stepping down so that the other replicas elect a leader", name);
-        var unused = giveUp(null, "failed to step down as leader", STEP_DOWN_MILLIS)
-                .exceptionally(failure -> {
-                    log.warn("{}", failure.getMessage());
-                    return null;
-                });
+        var _ = giveUp(null, "failed to step down as leader", STEP_DOWN_MILLIS).exceptionally(failure -> {
+            log.warn("{}", failure.getMessage());
+            return null;
+        });
     }
 
     private interface Question {
@@ -264,7 +263,7 @@ final class RaftGroupAdmin {
         CompletableFuture<RaftClientReply> reply = new CompletableFuture<>();
         Thread thread = Threads.daemon("raft-admin", () -> {
             try {
-                var unused = question.ask().whenComplete((answer, failure) -> {
+                var _ = question.ask().whenComplete((answer, failure) -> {
                     if (failure == null) {
                         reply.complete(answer);
                     } else {

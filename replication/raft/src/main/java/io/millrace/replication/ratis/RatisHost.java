@@ -164,7 +164,7 @@ public final class RatisHost implements AutoCloseable {
         if (exchange != null) {
             exchange.whenOrphaned(events::stuck);
         }
-        var unused = watchdog.scheduleWithFixedDelay(this::watch, WATCH_MILLIS, WATCH_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = watchdog.scheduleWithFixedDelay(this::watch, WATCH_MILLIS, WATCH_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /** Returns the server of a peer id, and starts it if there is none. */

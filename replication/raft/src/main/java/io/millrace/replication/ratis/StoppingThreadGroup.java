@@ -22,7 +22,7 @@ final class StoppingThreadGroup extends ThreadGroup {
         }
     }
 
-    /** Drops the reference to the stopped node. Java 17 keeps a thread group until the process ends. */
+    /** Drops the reference to the stopped node, which a thread that ends late would otherwise keep in memory. */
     void release() {
         failStop = null;
     }

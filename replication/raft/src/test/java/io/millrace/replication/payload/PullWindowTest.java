@@ -37,10 +37,10 @@ final class PullWindowTest {
 
     @Test
     void aFastConnectionGetsTheWholeWindowUntilItSlowsDown() {
-        var unused = longestWait(1_000_000_000);
+        var _ = longestWait(1_000_000_000);
         assertThat(window.bytes()).isEqualTo(PullWindow.MAX_BYTES);
 
-        unused = longestWait(2_000_000);
+        var _ = longestWait(2_000_000);
         assertThat(window.bytes()).isEqualTo(PullWindow.MIN_BYTES);
     }
 }

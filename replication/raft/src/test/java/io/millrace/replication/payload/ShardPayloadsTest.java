@@ -154,7 +154,7 @@ class ShardPayloadsTest {
             record Members(int leader, Set<Integer> others) implements ShardMembers {}
             ShardPayloads payloads = payloads(log);
             payloads.members(new Members(2, Set.of(2)));
-            var unused = List.of(
+            var _ = List.of(
                     payloads.expect(id(7), 4, CRC, true, 0),
                     payloads.expect(id(8), 4, CRC, true, 0),
                     payloads.expect(id(9), 4, CRC, true, 0));
@@ -174,7 +174,7 @@ class ShardPayloadsTest {
         try (FileShardLog log = FileShardLog.open(directory.resolve("frames"))) {
             ShardPayloads payloads = payloads(log);
             payloads.attached(AttachedPayload.of(id(8), BYTES), 0);
-            var unused = List.of(payloads.expect(id(7), 4, CRC, true, 0), payloads.expect(id(8), 4, CRC, false, 0));
+            var _ = List.of(payloads.expect(id(7), 4, CRC, true, 0), payloads.expect(id(8), 4, CRC, false, 0));
             assertThat(payloads.flush(6)).isCompleted();
             FutureTask<Void> flush = blockedFlush(payloads, 8);
 
@@ -192,7 +192,7 @@ class ShardPayloadsTest {
         try (FileShardLog log = FileShardLog.open(directory.resolve("frames"))) {
             AtomicLong nanos = new AtomicLong();
             ShardPayloads payloads = new ShardPayloads(1, log, (term, index) -> null, nanos::get);
-            var unused = payloads.expect(id(7), 4, CRC, true, 0);
+            var _ = payloads.expect(id(7), 4, CRC, true, 0);
             FutureTask<Void> flush = blockedFlush(payloads, 7);
 
             nanos.set(TimeUnit.MINUTES.toNanos(5));
@@ -206,7 +206,7 @@ class ShardPayloadsTest {
     void noFlushSucceedsAfterClosingHasAbandonedAPayload(@TempDir Path directory) {
         try (FileShardLog log = FileShardLog.open(directory.resolve("frames"))) {
             ShardPayloads payloads = payloads(log);
-            var unused = payloads.expect(id(7), 4, CRC, true, 0);
+            var _ = payloads.expect(id(7), 4, CRC, true, 0);
             FutureTask<Void> flush = blockedFlush(payloads, 7);
             payloads.close();
             assertThatThrownBy(() -> flush.get(20, TimeUnit.SECONDS)).hasCauseInstanceOf(IOException.class);

@@ -86,8 +86,7 @@ class HandOverTest {
             List<RaftVoter> next = new ArrayList<>(cluster.voters());
             RaftVoter absent = TestRaftGroup.newVoter(4);
             next.add(absent);
-            var unused =
-                    first.host.reconfigure(0, cluster.voters(), next, 60_000).exceptionally(failure -> null);
+            var _ = first.host.reconfigure(0, cluster.voters(), next, 60_000).exceptionally(failure -> null);
             TestRaftGroup.Node second = cluster.node(first.id % 3 + 1);
             // The change begins on another thread. Until then, a transfer to a member would succeed.
             await().atMost(Duration.ofSeconds(30))

@@ -149,7 +149,7 @@ class InlinePayloadTest {
                 propose(group, leader, 1).join();
             }
 
-            var unused = leader.log().purgeInline(last);
+            var _ = leader.log().purgeInline(last);
             checkpoint(leader);
             assertThat(leader.log().firstIndex()).isLessThanOrEqualTo(last);
 

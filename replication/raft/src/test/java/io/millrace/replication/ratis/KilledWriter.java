@@ -90,7 +90,7 @@ final class KilledWriter {
             int bytes = random.nextInt(4) == 0 ? 0 : random.nextInt(1, 30_000);
             inFlight.add(log.propose(TestShard.proposal(term, seq, "n" + name++, bytes)));
             while (inFlight.size() >= IN_FLIGHT) {
-                var unused = inFlight.remove().get(30, TimeUnit.SECONDS);
+                var _ = inFlight.remove().get(30, TimeUnit.SECONDS);
                 out.println("acknowledged " + ++acknowledged);
             }
             if (random.nextInt(100) == 0) {

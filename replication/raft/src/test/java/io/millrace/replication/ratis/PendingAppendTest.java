@@ -112,7 +112,7 @@ class PendingAppendTest {
                 .getStateMachineLogEntryBuilder()
                 .getStateMachineEntryBuilder()
                 .setStateMachineData(ShardDataApi.TOKEN); // The fsync waits for the payload, which never arrives.
-        var unused = replica.getRaftServer().appendEntriesAsync(request.build());
+        var _ = replica.getRaftServer().appendEntriesAsync(request.build());
 
         assertThatThrownBy(call(RaftCall.APPEND, request.build())::get).hasMessageContaining("still writing");
     }

@@ -163,7 +163,7 @@ class RatisLogTest {
             CompletableFuture<Long> result = shard.propose("e" + i, 50);
             results.add(result);
             if (i % 4 == 0) {
-                var unused = result.handle((index, e) -> 0).get(20, TimeUnit.SECONDS);
+                var _ = result.handle((index, e) -> 0).get(20, TimeUnit.SECONDS);
             }
         }
         closer.join(30_000);
@@ -393,7 +393,7 @@ class RatisLogTest {
                     Thread.currentThread().interrupt();
                 }
             };
-            var unused = List.of(shard.propose("e1", 100), shard.propose("e2", 100));
+            var _ = List.of(shard.propose("e1", 100), shard.propose("e2", 100));
             assertThat(isApplying.await(20, TimeUnit.SECONDS)).isTrue();
             Thread closer = new Thread(() -> shard.host().remove(0), "closer");
             closer.start();

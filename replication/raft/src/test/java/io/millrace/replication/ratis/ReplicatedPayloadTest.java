@@ -186,7 +186,7 @@ class ReplicatedPayloadTest {
             int silent = leader.id;
             cluster.net.push = (from, to, id) -> from == silent ? Fate.LOST : Fate.ARRIVES;
             cluster.net.link = (from, to) -> to != silent;
-            var unused = cluster.propose(leader, "kept", 1_000);
+            var _ = cluster.propose(leader, "kept", 1_000);
             // Nobody is known to be dead: time alone says so.
             await().atMost(Duration.ofSeconds(30)).until(() -> cluster.reopened.get() > 0);
             cluster.net.push = (from, to, id) -> Fate.ARRIVES;

@@ -71,7 +71,7 @@ class UnwritableTermTest {
         File temporary = current.resolve("raft-meta.tmp").toFile();
         File target = current.resolve("raft-meta").toFile();
         while (!end.isDone()) {
-            var unused = temporary.renameTo(target);
+            var _ = temporary.renameTo(target);
         }
     }
 

@@ -41,6 +41,7 @@ public final class OffloadedBlocks {
     }
 
     /** Whether the broker has an object store. */
+    @SuppressWarnings("ReferenceEquality") // NONE is a marker
     public boolean isEnabled() {
         return source() != BlockSource.NONE;
     }

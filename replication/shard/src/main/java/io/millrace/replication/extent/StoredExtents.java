@@ -133,7 +133,7 @@ public final class StoredExtents {
     }
 
     private void onIndex(Runnable operation) {
-        var unused = serving.call(() -> {
+        var _ = serving.call(() -> {
             operation.run();
             return true;
         });
@@ -288,7 +288,7 @@ public final class StoredExtents {
     /** As {@link #scan}, from an offset on. Returns the scan, which knows where it has ended. */
     PartitionScan scanFrom(Partition upTo, long offset, ScanVisitor visitor) {
         PartitionScan scan = new PartitionScan(index, shardLog, damaged, upTo, visitor);
-        var unused = serving.call(() -> scan.runFrom(offset));
+        var _ = serving.call(() -> scan.runFrom(offset));
         return scan;
     }
 

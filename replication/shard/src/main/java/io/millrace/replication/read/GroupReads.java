@@ -1,7 +1,6 @@
 package io.millrace.replication.read;
 
 import io.millrace.error.FaultException;
-import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.Group;
 import io.millrace.replication.state.Instance;
 import io.millrace.replication.state.Ownership;
@@ -27,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads the state of groups in a shard, as of the last applied entry. Thread safe. Faults: SHARD_UNAVAILABLE.
  *
- * @param dates as {@link Shard#date}
+ * @param dates as {@code ShardTime.date}
  */
 public record GroupReads(Source source, QueueReads.Source partitions, LogStarts starts, LongUnaryOperator dates) {
     /** Reads in one view of the index. */

@@ -4,7 +4,6 @@ import io.millrace.replication.RetentionOutlook;
 import io.millrace.replication.apply.PartitionTable;
 import io.millrace.replication.extent.StoredExtents;
 import io.millrace.replication.shard.RetentionSweep;
-import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Retention;
@@ -89,7 +88,7 @@ public final class LogStarts {
 
     /**
      * @param shardTime current shard time in microseconds
-     * @param dates as {@link Shard#date}
+     * @param dates as {@code ShardTime.date}
      */
     public LogStarts(
             PartitionIndex index,

@@ -83,7 +83,7 @@ public record QueueReads(Source source, LeaseTimes leaseTimes) {
     /** Returns the append times of the extents that overlap [from, to), in shard time, by the first offset of each append. */
     public NavigableMap<Long, Long> appendMillis(PartitionId partition, long from, long to) {
         NavigableMap<Long, Long> times = new TreeMap<>();
-        Boolean unused = source.read(partition, (rows, handle) -> {
+        Boolean _ = source.read(partition, (rows, handle) -> {
             ExtentRows.scan(rows, handle, from, extent -> {
                 List<AppendTimes.Append> appends = extent.appends();
                 long first = extent.baseOffset();
@@ -101,7 +101,7 @@ public record QueueReads(Source source, LeaseTimes leaseTimes) {
     /** Returns how many offsets in [offset, end) have no record; possibly fewer if a bound is inside an extent. */
     public long countHoles(PartitionId partition, long offset, long end) {
         long[] holes = {end - offset};
-        Boolean unused = source.read(partition, (rows, handle) -> {
+        Boolean _ = source.read(partition, (rows, handle) -> {
             ExtentRows.scan(rows, handle, offset, extent -> {
                 if (extent.baseOffset() < end) {
                     holes[0] -= extent.records();
@@ -136,7 +136,7 @@ public record QueueReads(Source source, LeaseTimes leaseTimes) {
 
     /** Visits the records of {@link #goingOn} without those of {@link #later}, until the visitor returns false. */
     public void atHand(PartitionId partition, UUID queue, long from, Predicate<QueueRecord> visitor) {
-        Boolean unused = source.read(partition, (rows, handle) -> {
+        Boolean _ = source.read(partition, (rows, handle) -> {
             QueueRows.goingOn(rows, handle, queue, from, record -> record.isLater() || visitor.test(record));
             return true;
         });
@@ -166,7 +166,7 @@ public record QueueReads(Source source, LeaseTimes leaseTimes) {
 
     private List<QueueRecord> list(PartitionId partition, int limit, Scan scan) {
         List<QueueRecord> found = new ArrayList<>();
-        Boolean unused = source.read(partition, (rows, handle) -> {
+        Boolean _ = source.read(partition, (rows, handle) -> {
             scan.run(rows, handle, record -> found.size() < limit && found.add(record));
             return true;
         });

@@ -113,7 +113,7 @@ public final class RetentionSweep {
         long deadline = nanoTime.getAsLong() + Executed.TIMEOUT.toNanos();
         PositionReads positions = new PositionReads(shard.groups(), shard.stored());
         for (TrimPartition trim : trims) {
-            var unused = shard.executeTogether(positions.advancesBefore(trim), deadline);
+            var _ = shard.executeTogether(positions.advancesBefore(trim), deadline);
             trimmed.add(shard.propose(shard.withEmptyFrom(trim), deadline));
         }
         // A refused trim means that the partition was deleted, or has become a mirror, in the meantime.

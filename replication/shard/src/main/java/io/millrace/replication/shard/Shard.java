@@ -667,7 +667,7 @@ public final class Shard implements AutoCloseable {
         CountDownLatch changed = new CountDownLatch(1);
         try (PartitionWatch watch = watchers.add(partition, changed::countDown)) {
             if (partition(partition) == null) {
-                var unused = changed.await(timeoutNanos, TimeUnit.NANOSECONDS);
+                var _ = changed.await(timeoutNanos, TimeUnit.NANOSECONDS);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

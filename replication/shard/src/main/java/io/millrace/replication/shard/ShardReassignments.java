@@ -92,7 +92,7 @@ public final class ShardReassignments {
             List<PartitionId> partitions,
             Collection<Integer> slots,
             ReassignmentState.Limits limits) {
-        var unused = rewrites.ended(partitions)
+        var _ = rewrites.ended(partitions)
                 .completeOnTimeout(null, REWRITE_SECONDS, TimeUnit.SECONDS)
                 .join();
         var attempt = new ReassignmentState.Attempt(id, leadingTerm(), target);
@@ -120,7 +120,7 @@ public final class ShardReassignments {
                 throw refusal(ErrorCode.INVALID_REQUEST, "the import was damaged between the brokers");
             }
             // A step that apply cannot decode would quarantine the shard.
-            var unused = ReassignmentPayloads.step(command, ByteBuffer.wrap(payload, 0, command.stepLength()));
+            var _ = ReassignmentPayloads.step(command, ByteBuffer.wrap(payload, 0, command.stepLength()));
             return execute(command, payload, deadlineNanos).thenApply(Imported::response);
         } catch (UnknownEntryException e) {
             return CompletableFuture.failedFuture(refusal(ErrorCode.INVALID_REQUEST, String.valueOf(e.getMessage())));
@@ -130,7 +130,7 @@ public final class ShardReassignments {
     }
 
     private void admit(ImportRequest request) {
-        var unused = leadingTerm();
+        var _ = leadingTerm();
         // Apply refuses it too, but its records, which may be erased by now, would be on the disk again.
         if (read(ReassignmentRow::get).hasEnded(request.getCommand().getId())) {
             throw refusal(ErrorCode.FENCED, "the reassignment has ended");

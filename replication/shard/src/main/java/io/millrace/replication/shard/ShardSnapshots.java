@@ -102,9 +102,9 @@ public final class ShardSnapshots {
                     .asException());
         }
         CompletableFuture<ShardSnapshot> taken = new CompletableFuture<>();
-        var unused = proposer.apply(expected.command())
+        var _ = proposer.apply(expected.command())
                 .thenApply(applied -> {
-                    var unusedResult = new CommandOutcome<SnapshotTaken>(applied.result()).orThrow(resource());
+                    var _ = new CommandOutcome<SnapshotTaken>(applied.result()).orThrow(resource());
                     return new ShardSnapshot(shard, expected, applied.scheduledTerm());
                 })
                 .whenComplete((snapshot, failure) -> {

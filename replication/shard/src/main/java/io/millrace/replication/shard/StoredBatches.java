@@ -127,7 +127,7 @@ public record StoredBatches(
         for (UUID queue : starts.queues(id)) {
             for (QueueChange change : viewing(
                     id, (view, partition) -> DeletedMessages.changes(view, partition.handle(), queue, removed))) {
-                var unused = execute(id, new OnQueue(id, queue, change), ByteBuffer.allocate(0));
+                var _ = execute(id, new OnQueue(id, queue, change), ByteBuffer.allocate(0));
             }
         }
     }

@@ -170,21 +170,20 @@ final class EntryAssembler {
     private void place(Append append, EntryDraft entry, @Nullable EntryDraft unapplied) {
         Fresh fresh = fresh(append, entry);
         Sequencer.Assignment assignment = sequencer.assign(fresh.batch(), entry.term(), entry.timeMicros());
-        if (assignment instanceof Sequencer.Assigned assigned) {
-            entry.add(append, fresh, placed(fresh, assigned.part(), entry));
-            Command attached = attachments.take(append, assigned, entry.term());
-            if (attached != null) {
-                entry.attach(attached);
+        switch (assignment) {
+            case Sequencer.Assigned assigned -> {
+                entry.add(append, fresh, placed(fresh, assigned.part(), entry));
+                Command attached = attachments.take(append, assigned, entry.term());
+                if (attached != null) {
+                    entry.attach(attached);
+                }
             }
-        } else if (assignment instanceof Sequencer.Duplicate duplicate) {
-            repeat(
-                    append,
-                    () -> append.future().complete(repeated(duplicate, fresh)),
-                    duplicate.applied() ? null : unapplied);
-        } else if (assignment instanceof Sequencer.Rejected rejected) {
-            refuse(append, rejected, append.resource(), unapplied);
-        } else {
-            throw new AssertionError("unhandled assignment: " + assignment);
+            case Sequencer.Duplicate duplicate ->
+                repeat(
+                        append,
+                        () -> append.future().complete(repeated(duplicate, fresh)),
+                        duplicate.applied() ? null : unapplied);
+            case Sequencer.Rejected rejected -> refuse(append, rejected, append.resource(), unapplied);
         }
     }
 
@@ -213,23 +212,27 @@ final class EntryAssembler {
                 joint.appends().stream().map(append -> fresh(append, entry)).toList();
         JointSequencer.Outcome outcome = jointly.place(
                 fresh.stream().map(Fresh::batch).toList(), joint.moves(), entry.term(), entry.timeMicros());
-        if (outcome instanceof JointSequencer.Placed placed) {
-            List<AppendPart> parts = new ArrayList<>();
-            for (int i = 0; i < fresh.size(); i++) {
-                parts.add(placed(fresh.get(i), placed.parts().get(i), entry));
+        switch (outcome) {
+            case JointSequencer.Placed placed -> {
+                List<AppendPart> parts = new ArrayList<>();
+                for (int i = 0; i < fresh.size(); i++) {
+                    parts.add(placed(fresh.get(i), placed.parts().get(i), entry));
+                }
+                entry.add(joint, fresh, parts, placed.commits());
             }
-            entry.add(joint, fresh, parts, placed.commits());
-        } else if (outcome instanceof JointSequencer.Repeated repeated) {
-            List<Appended> answer = new ArrayList<>();
-            for (int i = 0; i < fresh.size(); i++) {
-                answer.add(repeated(repeated.earlier().get(i), fresh.get(i)));
+            case JointSequencer.Repeated repeated -> {
+                List<Appended> answer = new ArrayList<>();
+                for (int i = 0; i < fresh.size(); i++) {
+                    answer.add(repeated(repeated.earlier().get(i), fresh.get(i)));
+                }
+                boolean certain = repeated.earlier().stream().allMatch(Sequencer.Duplicate::applied);
+                repeat(joint, () -> joint.future().complete(answer), certain ? null : unapplied);
             }
-            boolean certain = repeated.earlier().stream().allMatch(Sequencer.Duplicate::applied);
-            repeat(joint, () -> joint.future().complete(answer), certain ? null : unapplied);
-        } else if (outcome instanceof JointSequencer.Refused refused) {
-            refuse(joint, refused.why(), "partition/" + refused.partition(), unapplied);
-        } else {
-            return false;
+            case JointSequencer.Refused refused ->
+                refuse(joint, refused.why(), "partition/" + refused.partition(), unapplied);
+            default -> {
+                return false;
+            }
         }
         return true;
     }

@@ -43,7 +43,7 @@ class DecompressionTest {
     }
 
     private void loadAndHold() {
-        var unused = Decompression.bounded(limits -> {
+        var _ = Decompression.bounded(limits -> {
             loaded.addAndGet(BatchReader.readAll(large, 0, limits).size());
             return release.join();
         });

@@ -285,7 +285,7 @@ class WriteModeTest {
         append(new NewBatch(P1, TestBatches.transactional(8, 0, 0, "k", "v"), NewBatch.ANY_END)
                         .in(new TransactionTag("t", 1)))
                 .join();
-        var unused = shard.shard.execute(mode(P1, READ_ONLY, 1, false), 0);
+        var _ = shard.shard.execute(mode(P1, READ_ONLY, 1, false), 0);
         shard.propose();
         shard.execute(new WriteMarkers(8, 1, true, List.of(P1)));
 

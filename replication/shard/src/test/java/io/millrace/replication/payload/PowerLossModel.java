@@ -188,10 +188,10 @@ final class PowerLossModel {
             payloads.append(
                     entry.getTerm(), entry.getIndex(), envelope.payloadCrc(), List.of(content(entry)), isInline);
         } else if (isInline) {
-            var unused = payloads.inline(
+            var _ = payloads.inline(
                     entry.getTerm(), entry.getIndex(), envelope.payloadCrc(), envelope.inlinePayload(entry));
         } else {
-            var unused = payloads.expect(id(entry), envelope.payloadLength(), envelope.payloadCrc(), true, 0);
+            var _ = payloads.expect(id(entry), envelope.payloadLength(), envelope.payloadCrc(), true, 0);
             late.add(entry);
         }
     }
@@ -336,7 +336,7 @@ final class PowerLossModel {
 
     /** The shard orders the flushes of the index and the shard log. */
     private ShardPayloads openPayloads() {
-        var unused = new Shard(0, log, index, ShardConfig.DEFAULT, Time.system(), () -> 0, ShardListener.NONE);
+        var _ = new Shard(0, log, index, ShardConfig.DEFAULT, Time.system(), () -> 0, ShardListener.NONE);
         return new ShardPayloads(0, log, (entryTerm, raftIndex) -> null, () -> 0);
     }
 

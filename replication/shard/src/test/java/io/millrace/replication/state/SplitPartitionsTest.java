@@ -24,7 +24,7 @@ class SplitPartitionsTest {
                 Histories.newBatch(0, Histories.batch(2, 5, 0, sequence, 1)).routedAmong(routedAmong);
         Sequencer.Assignment assignment = new Sequencer(Histories.applied(rows)).assign(batch, 1, ++index);
         if (assignment instanceof Sequencer.Assigned assigned) {
-            var unused = Histories.apply(rows, 1, index, new EntryHeader(index, List.of(assigned.part()), List.of()));
+            var _ = Histories.apply(rows, 1, index, new EntryHeader(index, List.of(assigned.part()), List.of()));
         }
         return assignment;
     }
@@ -49,7 +49,7 @@ class SplitPartitionsTest {
 
     @Test
     void theRowOfASplitPartitionHasVersion7() throws IOException {
-        var unused = split(4);
+        var _ = split(4);
         Partition plain = Histories.get(rows, 0);
         List<Partition> partitions = List.of(
                 plain,

@@ -261,7 +261,7 @@ class BlocksTest {
         backUp("a");
         backUp("b");
         evict(blocks());
-        var unused = rig.shard.execute(new TrimPartition(P0, 1), 0);
+        var _ = rig.shard.execute(new TrimPartition(P0, 1), 0);
         var result = rig.shard.blockCommands().proposeRecall(download());
         rig.drain();
 

@@ -172,7 +172,7 @@ class CompactionGapsModelTest extends MovablePartition {
     }
 
     private void run(Compaction.Rules rules) {
-        var unused = rig.immediately(() -> new Compaction(rig.shard.batches(), P0, rules, 1_000, Pace.UNBOUNDED)
+        var _ = rig.immediately(() -> new Compaction(rig.shard.batches(), P0, rules, 1_000, Pace.UNBOUNDED)
                 .run(rig.shard.time().nowMillis()));
     }
 
@@ -182,8 +182,7 @@ class CompactionGapsModelTest extends MovablePartition {
     }
 
     private void sweep(RecordFilter filter) {
-        var unused =
-                rig.immediately(() -> Erasure.step(rig.shard.batches(), P0, filter, 0, history.size(), Pace.UNBOUNDED));
+        var _ = rig.immediately(() -> Erasure.step(rig.shard.batches(), P0, filter, 0, history.size(), Pace.UNBOUNDED));
     }
 
     private void relocate() {

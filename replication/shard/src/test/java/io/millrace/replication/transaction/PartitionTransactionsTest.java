@@ -136,7 +136,7 @@ class PartitionTransactionsTest {
 
     @Test
     void compactionSkipsAnExtentThatReachesBeyondTheStableOffset() {
-        var unused = send(1, 1, "k", "committed");
+        var _ = send(1, 1, "k", "committed");
         write(2, 1, "k", "open");
         end(1, 1, true);
         rig.compact(P0);
@@ -148,7 +148,7 @@ class PartitionTransactionsTest {
     void compactionDropsAnAbortedBatchThatCannotBeDecoded() {
         ByteBuffer batch = TestBatches.transactional(1, 1, 0, "k", "v").put(BatchHeader.SIZE, (byte) 0x7e);
         BatchHeader.writeMaxTimestamp(batch, 0, 1000);
-        var unused = send(batch, 1);
+        var _ = send(batch, 1);
         end(1, 1, false);
         rig.compact(P0);
         assertThat(rig.values(P0, Isolation.UNCOMMITTED, 1)).isEmpty();
@@ -177,7 +177,7 @@ class PartitionTransactionsTest {
     @Test
     void oneEntryEndsATransactionAndBeginsTheNext() {
         var first = send(1, 1, "k", "aborted");
-        var unused = rig.shard.execute(new WriteMarkers(1, 1, false, List.of(P0)), 0);
+        var _ = rig.shard.execute(new WriteMarkers(1, 1, false, List.of(P0)), 0);
         var late = send(TestBatches.transactional(1, 1, 1, "k", "late"), 1);
         write(1, 2, "k", "next");
         assertThat(first).isCompleted();
@@ -198,7 +198,7 @@ class PartitionTransactionsTest {
     @Test
     void aPendingOffsetRefusesAnAtomicWriteAndAClaim() {
         rig.execute(store(0));
-        var unused = rig.shard.execute(pending(1, 5), 0);
+        var _ = rig.shard.execute(pending(1, 5), 0);
         var joint = rig.immediately(
                 () -> rig.shard.writeJointly(List.of(), List.of(new PositionMove(P0, GROUP, 0, 0, 0, -1, "")), 0));
         assertThat(ShardRig.faultOf(joint).code()).isEqualTo(ErrorCode.POSITION_NOT_READY);

@@ -161,7 +161,7 @@ public final class SteppedShard {
     }
 
     private boolean hasNext() {
-        var unused = queue.admitSnapshot();
+        var _ = queue.admitSnapshot();
         return queue.hasNext();
     }
 
@@ -169,7 +169,7 @@ public final class SteppedShard {
     public void propose() {
         if (hasNext() && inFlight.size() < MAX_IN_FLIGHT) {
             EntryDraft entry = new EntryDraft(term, 0, clock.stamp());
-            var unused = assembler.fill(
+            var _ = assembler.fill(
                     entry, queue, inFlight.isEmpty() ? null : inFlight.getLast().entry());
             applied.refresh();
             if (!entry.isEmpty()) {
@@ -198,7 +198,7 @@ public final class SteppedShard {
             one.entry().undecided().forEach(request -> request.fail(unknown));
         }
         inFlight.clear();
-        var unused = assembler.reset();
+        var _ = assembler.reset();
         term++;
         afterEntry.run();
     }
@@ -285,7 +285,7 @@ public final class SteppedShard {
 
     /** Runs a round of compaction that removes the tombstones and markers of the previous one. */
     public void compact(PartitionId id) {
-        var unused = immediately(
+        var _ = immediately(
                 () -> new Compaction(shard.batches(), id, new Compaction.Rules(0, 0, 0, true), 1_000, Pace.UNBOUNDED)
                         .run(shard.time().nowMillis()));
     }

@@ -43,7 +43,7 @@ public final class SteppedWriter {
 
     /** Whether a request is queued that no scheduled snapshot holds back. */
     public boolean hasNext() {
-        var unused = queue.admitSnapshot();
+        var _ = queue.admitSnapshot();
         return queue.hasNext();
     }
 
@@ -66,9 +66,9 @@ public final class SteppedWriter {
                 .limit(maxRequests)
                 .takeWhile(Objects::nonNull)
                 .toList());
-        var unused = assembler.reset();
+        var _ = assembler.reset();
         entry = new EntryDraft(term, 0, timeMicros);
-        var unusedIsComplete = assembler.fill(entry, taken, null);
+        var _ = assembler.fill(entry, taken, null);
         queue.putBack(taken.drain());
         applied.refresh();
         return entry.propose(0);

@@ -294,7 +294,7 @@ final class Clients {
     private <T> void run(
             Function<CallScope, CompletableFuture<T>> operation, Consumer<T> onResult, Consumer<Fault> onFault) {
         unfinished++;
-        var unused = operation
+        var _ = operation
                 .apply(router.scope(thread, TIMEOUT))
                 .whenComplete((result, failure) -> after(0, () -> {
                     unfinished--;

@@ -55,7 +55,7 @@ final class ImportProbe {
         ImportRequest request = simulation.chance(2) ? miscounted(sent) : sent;
         if (!cluster.isCalm() && simulation.chance(10)) {
             cluster.after(simulation.below(simulation.chance(50) ? 4 : 80), () -> {
-                var unused = broker.node.call(
+                var _ = broker.node.call(
                         cluster.brokers.leader(request.getShard()).member.id(),
                         METHOD,
                         request,
@@ -120,7 +120,7 @@ final class ImportProbe {
             if (source.leadership().term() != command.term()
                     || cluster.invariants.row(source.id()).hasEnded(open.id())) {
                 var fence = new ReassignmentState.Fence(open.id(), command.term(), ReassignedSet.getDefaultInstance());
-                var unused = source.reassignments()
+                var _ = source.reassignments()
                         .fence(fence, 0)
                         .thenRun(() -> simulation.after(0, () -> {
                             throw new AssertionError("an outdated fence was set");

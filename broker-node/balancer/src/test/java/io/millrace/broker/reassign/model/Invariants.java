@@ -95,7 +95,7 @@ final class Invariants {
         if (unit instanceof PartitionId id) {
             AtomicBoolean isWoken = new AtomicBoolean();
             woken.put(id, isWoken);
-            var unused = cluster.shard(shard)
+            var _ = cluster.shard(shard)
                     .watch(id, () -> isWoken.set(cluster.shard(shard).table().get(id) == null));
         }
     }

@@ -213,7 +213,7 @@ final class RandomRequests {
                 if (simulation.chance(50)) {
                     shard.compact(SCRATCH);
                 } else {
-                    var unused = shard.erase(SCRATCH, key());
+                    var _ = shard.erase(SCRATCH, key());
                 }
                 if (cluster.image().layout().reassignmentOf(id) != null && simulation.chance(30)) {
                     cluster.brokers.elect(id, 0);

@@ -264,7 +264,7 @@ final class SimulatedCluster implements SteppedCluster.Observer {
                 .distinct()
                 .filter(slot -> owner(known, slot) == source && simulation.chance(70))
                 .toList();
-        var unused = ItemResult.attempt(() -> admin.scale()
+        var _ = ItemResult.attempt(() -> admin.scale()
                 .begin(new Reassignment.Request(
                         source,
                         simulation.oneOf(SHARDS),
@@ -275,7 +275,7 @@ final class SimulatedCluster implements SteppedCluster.Observer {
 
     /** Changes a topic in the metadata at once. */
     void change(UUID topic, BiFunction<TopicEntries, List<Topic>, List<ItemResult<Topic>>> change) {
-        var unused = change.apply(admin.topics(), List.of(Objects.requireNonNull(image().topic(topic))))
+        var _ = change.apply(admin.topics(), List.of(Objects.requireNonNull(image().topic(topic))))
                 .get(0)
                 .get();
     }

@@ -54,7 +54,7 @@ public final class GroupState {
     private static final long NEVER = Long.MAX_VALUE;
 
     private static final Comparator<PartitionId> ORDER =
-            Comparator.comparing(PartitionId::topic).thenComparing(PartitionId::number);
+            Comparator.comparing(PartitionId::topic).thenComparingInt(PartitionId::number);
 
     private final Map<PartitionId, Seat> seats = new TreeMap<>(ORDER);
     private final Sessions sessions = new Sessions();

@@ -176,7 +176,7 @@ public final class DeadLetters {
 
     private boolean isLedHere(Topic topic, int partition) {
         try {
-            var unused = partitions.place(topic, partition);
+            var _ = partitions.place(topic, partition);
             return true;
         } catch (FaultException e) {
             return false;
@@ -218,7 +218,7 @@ public final class DeadLetters {
                     .mapToLong(Delivery::sizeOf)
                     .sum());
             if (!copied.isEmpty()) {
-                var unused = admin.execute(
+                var _ = admin.execute(
                         new OnQueue(id, queue, new QueueChange.Forget(copied)),
                         known.queue().resource(),
                         deadlineNanos);

@@ -250,7 +250,7 @@ public final class DeadMessageResolver {
                 QueueChange change = request.getAction() == DeadMessageAction.DEAD_REDRIVE
                         ? new QueueChange.Redrive(offsets, true)
                         : new QueueChange.Forget(offsets);
-                var unused = core.admin()
+                var _ = core.admin()
                         .execute(
                                 new OnQueue(scan.place().id(), queue.queue().id(), change),
                                 queue.queue().resource(),
@@ -334,7 +334,7 @@ public final class DeadMessageResolver {
             }
             if (!resolved.isEmpty()) {
                 QueueChange removal = new QueueChange.Retire(resolved, QueueChange.Cause.RETURNED_TO_SOURCE, false, "");
-                var unused = Waiting.await(
+                var _ = Waiting.await(
                         core.dispatch().rewrite(scan.place(), queue.queue().id(), removal, deadlineNanos),
                         queue.queue().resource(),
                         deadlineNanos,

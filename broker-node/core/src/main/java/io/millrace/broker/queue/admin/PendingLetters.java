@@ -95,7 +95,7 @@ public record PendingLetters(QueueCore core, Named queue) {
     /** Removes messages from the queue. Blocks. */
     public void forget(List<Long> offsets) {
         QueueChange change = new QueueChange.Forget(offsets.stream().sorted().toList());
-        var unused = core.admin()
+        var _ = core.admin()
                 .execute(
                         new OnQueue(partition(), queue.queue().id(), change),
                         queue.queue().resource(),

@@ -128,7 +128,7 @@ public record QueueAdmin(
     /** Makes the checks of {@link #create}, and its change of the metadata on a copy. */
     public void planCreate(
             Caller caller, String name, String topicName, boolean fromStart, Settings settings, MetadataCopy copy) {
-        var unused = creation(caller, name, topicName, settings);
+        var _ = creation(caller, name, topicName, settings);
         Named wanted = checked(caller, name, topicName, fromStart, settings);
         copy.shard().topics().putQueue(wanted.topic().id(), wanted.queue());
     }
@@ -461,7 +461,7 @@ public record QueueAdmin(
                 if (queue.state() == QueueEntry.State.CREATING) {
                     finishCreation(known.topic(), queue, deadline);
                 } else if (queue.isDraining()) {
-                    var unused = drain(known).advance(deadline);
+                    var _ = drain(known).advance(deadline);
                 } else {
                     finishDeletion(known.topic(), queue, deadline);
                 }

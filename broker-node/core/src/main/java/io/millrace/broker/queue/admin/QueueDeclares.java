@@ -46,7 +46,7 @@ public record QueueDeclares(Topics topics, QueueAdmin admin, SharedChanges chang
 
     /** Does the same on a copy of the metadata. */
     public void planDeclare(Caller caller, Topics.Request wanted, String name, Settings settings, MetadataCopy copy) {
-        var unused = declaration(caller, wanted, name, settings);
+        var _ = declaration(caller, wanted, name, settings);
         Declared made = checked(caller, wanted, name, settings);
         copy.shard().topics().declareQueue(made.topic(), made.queue());
     }
@@ -94,7 +94,7 @@ public record QueueDeclares(Topics topics, QueueAdmin admin, SharedChanges chang
         caller.check(Operation.DELETE, Resource.topic(known.topic().name()));
         checkDrop(caller, known, dead);
         copy.shard().topics().removeQueue(known.topic().id(), known.queue().id());
-        var unused = copy.shard().topics().delete(List.of(known.topic())).get(0).get();
+        var _ = copy.shard().topics().delete(List.of(known.topic())).get(0).get();
     }
 
     private static void checkDrop(Caller caller, Named known, QueueAdmin.DeadCount dead) {

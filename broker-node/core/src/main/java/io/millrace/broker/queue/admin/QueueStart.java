@@ -13,7 +13,7 @@ record QueueStart(QueueAdmin admin, Topic topic, QueueEntry queue) {
         if (!queue.atStart() && queue.share().startMillis() > 0) {
             Map<Integer, Long> offsets =
                     admin.commands().offsetsAt(topic, queue.share().startMillis(), deadlineNanos);
-            var unused = admin.onPartitions(
+            var _ = admin.onPartitions(
                     topic, queue, Maps.transformValues(offsets, QueueChange.Attach::at), deadlineNanos);
         }
         // As in Kafka, a share group skips open transactions too. Other queues receive them when they commit.

@@ -93,8 +93,7 @@ public final class ShareRetention {
                     .toList();
             long deadline = nanos.getAsLong() + WRITE_NANOS;
             var written = place.shard().execute(new OnQueue(place.id(), queue, removal.apply(offsets)), deadline);
-            var unused =
-                    Waiting.await(written, place.resource(), deadline, nanos).orThrow(place.resource());
+            var _ = Waiting.await(written, place.resource(), deadline, nanos).orThrow(place.resource());
         }
     }
 }

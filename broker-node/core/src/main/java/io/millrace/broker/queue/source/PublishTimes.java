@@ -13,7 +13,7 @@ import java.util.function.LongUnaryOperator;
  * schedules the message with it, or if the shard time had not made up for an outage yet.
  *
  * @param appendMillis append times by the first offset of each append
- * @param dates as {@link io.millrace.replication.shard.Shard#date}
+ * @param dates as {@code ShardTime.date}
  * @param isStampedByBroker a timestamp in the future comes from a wrong clock, and is ignored
  */
 record PublishTimes(

@@ -73,13 +73,13 @@ public record RecordLoader(Admission admission, Executor readers, Executor stora
         try {
             return Waiting.await(result, resource, deadlineNanos, nanos);
         } catch (FaultException e) {
-            var unused = result.thenAccept(Loaded::close);
+            var _ = result.thenAccept(Loaded::close);
             throw e;
         }
     }
 
     private <T> void admit(Load<T> load, long bytes, boolean usesStorage) {
-        var unused = admission.admit(
+        var _ = admission.admit(
                 load.caller(), Lane.QUEUE_READ, bytes, Runnable::run, grant -> submit(load, grant, usesStorage));
     }
 
@@ -107,7 +107,7 @@ public record RecordLoader(Admission admission, Executor readers, Executor stora
             grant.close();
             BlockPendingException pending = BlockPendingException.of(e);
             if (pending != null && load.waits().test(pending)) {
-                var unused = pending.retry().thenRun(() -> admit(load, Admission.SMALL_BYTES, true));
+                var _ = pending.retry().thenRun(() -> admit(load, Admission.SMALL_BYTES, true));
             } else {
                 load.result().completeExceptionally(e);
             }

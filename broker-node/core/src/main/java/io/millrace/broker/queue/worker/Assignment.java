@@ -31,6 +31,7 @@ public record Assignment(
     }
 
     /** Whether the worker can still take the record. The credit of a listener holds for one stream only. */
+    @SuppressWarnings("ReferenceEquality") // compares identity on purpose
     public boolean isWanted() {
         return worker.isConnected()
                 && (worker.line() == line || !worker.options().isListener());

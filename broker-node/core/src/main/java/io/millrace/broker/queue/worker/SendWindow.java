@@ -175,7 +175,7 @@ public final class SendWindow implements DeliveryWindow, AutoCloseable {
                 part.reserved.accept(part);
             }
         });
-        var unused = assign(block, requested);
+        var _ = assign(block, requested);
     }
 
     /** Gives a block its grant. False: the block was released meanwhile, and so is the grant now. */

@@ -72,7 +72,7 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
     /** Answers once the password is checked, and needs no thread until then. */
     @Override
     public void login(LoginRequest request, StreamObserver<LoginResponse> observer) {
-        var unused = logins.login(Callers.current().address(), request.getUser(), request.getPassword(), "login")
+        var _ = logins.login(Callers.current().address(), request.getUser(), request.getPassword(), "login")
                 .whenComplete((token, failure) -> Unary.answer(observer, errors, () -> {
                     if (failure != null) {
                         throw errors.exception(failure);

@@ -90,7 +90,7 @@ public record EraseCalls(Erasures erasures, Partitions partitions, Errors errors
 
         @Override
         public void awaitCancellation(Duration timeout) throws InterruptedException {
-            var unused = cancelled.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            var _ = cancelled.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
         }
     }
 }

@@ -163,7 +163,7 @@ public final class MirrorService extends MirrorServiceGrpc.MirrorServiceImplBase
     @Override
     public void verifyMirror(VerifyMirrorRequest request, StreamObserver<VerifyMirrorResponse> responses) {
         Unary.answer(responses, errors, () -> {
-            var unused = administer(Operation.DESCRIBE);
+            var _ = administer(Operation.DESCRIBE);
             if (request.getFromOffset() < 0) {
                 throw Faults.invalid(LinkEntry.resource(request.getLink()), "from_offset must not be negative.");
             }

@@ -48,7 +48,7 @@ public final class CallCounts implements ServerInterceptor, Errors.PartListener 
                 super.onMessage(message);
             }
 
-            /** Clients end streams by cancelling them, but they cancel a unary call because it takes too long. */
+            // Clients end streams by cancelling them, but they cancel a unary call because it takes too long.
             @Override
             public void onCancel() {
                 if (method.getType() == MethodDescriptor.MethodType.UNARY && !counted.isClosed) {

@@ -17,7 +17,7 @@ public final class PartitionRanges {
     public static SortedMap<Integer, List<PartitionRange>> byPartition(Topic topic, List<PartitionRange> ranges) {
         SortedMap<Integer, List<PartitionRange>> all = new TreeMap<>();
         for (PartitionRange range : ranges) {
-            var unused = Partitions.shardOf(topic, range.getPartition());
+            var _ = Partitions.shardOf(topic, range.getPartition());
             if (range.getFrom() < 0 || (range.hasTo() && range.getTo() < range.getFrom())) {
                 throw Faults.invalid(
                         Topic.resource(topic.name(), range.getPartition()),

@@ -39,7 +39,7 @@ public final class Unary {
     /** Answers when the call's future completes, and needs no thread until then. */
     public static <A> void answerLater(StreamObserver<A> observer, Errors errors, Supplier<CompletableFuture<A>> call) {
         Context context = Context.current();
-        var unused = CompletableFuture.completedFuture(call)
+        var _ = CompletableFuture.completedFuture(call)
                 .thenCompose(Supplier::get)
                 .whenComplete((response, failure) -> context.run(() -> {
                     if (failure == null) {

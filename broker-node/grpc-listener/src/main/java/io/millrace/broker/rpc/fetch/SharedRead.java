@@ -122,7 +122,7 @@ final class SharedRead implements StreamedRead<SubscribeReply> {
     @Override
     public void close() {
         claimed.values().forEach(each -> each.endWatch().run());
-        var unused = member.leave();
+        var _ = member.leave();
     }
 
     @Override
@@ -205,7 +205,7 @@ final class SharedRead implements StreamedRead<SubscribeReply> {
     }
 
     private void postAfter(long millis, Runnable event) {
-        var unused = timers.schedule(() -> post(event), millis, TimeUnit.MILLISECONDS);
+        var _ = timers.schedule(() -> post(event), millis, TimeUnit.MILLISECONDS);
     }
 
     private void claim(ByteString memberId) {
@@ -220,7 +220,7 @@ final class SharedRead implements StreamedRead<SubscribeReply> {
         }
         isClaiming = true;
         partitions.forEach(ownership::claiming);
-        var unused = group.claim(memberId, partitions)
+        var _ = group.claim(memberId, partitions)
                 .thenAccept(results -> post(() -> {
                     for (int i = 0; i < partitions.size(); i++) {
                         if (ownership.isClaiming(partitions.get(i))) {
@@ -255,7 +255,7 @@ final class SharedRead implements StreamedRead<SubscribeReply> {
     /** Returns whether a result confirms the ownership. Drops a partition that has a newer owner. */
     private boolean isOwned(AssignedPartition assigned, PositionResult result) {
         if (result.hasError()) {
-            var unused = isFenced(assigned, FaultCodec.decode(result.getError()));
+            var _ = isFenced(assigned, FaultCodec.decode(result.getError()));
             return false;
         }
         if (result.getOwnerEpoch() > assigned.epoch()) {
@@ -307,8 +307,7 @@ final class SharedRead implements StreamedRead<SubscribeReply> {
                 .collect(Collectors.toMap(each -> each.assigned().partition(), each -> each.inProgress(now)));
         isPolling = !open.isEmpty();
         if (isPolling) {
-            var unused = group.positions(
-                            open.stream().map(SharedPartition::assigned).toList())
+            var _ = group.positions(open.stream().map(SharedPartition::assigned).toList())
                     .thenAccept(results -> post(() -> onPolled(open, results)));
         }
     }

@@ -115,7 +115,7 @@ final class SliceFetches {
         pending.isResting = false;
         CompletableFuture<@Nullable Arrived> result = new CompletableFuture<>();
         inProgress = new InProgress(pending, result);
-        var unused = reading.whenComplete((answer, failure) -> {
+        var _ = reading.whenComplete((answer, failure) -> {
             if (failure != null) {
                 result.completeExceptionally(failure);
             } else if (answer == null) {
@@ -180,7 +180,7 @@ final class SliceFetches {
         if (dropped != null && dropped.of().equals(pending)) {
             inProgress = null;
             dropped.result().cancel(false);
-            var unused = dropped.result().thenAccept(arrived -> {
+            var _ = dropped.result().thenAccept(arrived -> {
                 if (arrived != null) {
                     arrived.answer().discard();
                 }

@@ -39,7 +39,7 @@ final class StartCalls {
         try {
             result.complete(plan.apply(this));
         } catch (PendingException e) {
-            var unused = responses
+            var _ = responses
                     .get(next - 1)
                     .thenRunAsync(() -> attempt(plan, executor, result), executor)
                     .whenComplete((nothing, failure) -> {

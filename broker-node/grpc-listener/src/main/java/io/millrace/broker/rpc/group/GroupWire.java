@@ -144,23 +144,19 @@ public record GroupWire(Partitions partitions, RandomGenerator random) {
 
     JoinResponse message(GroupAction.Message message) {
         JoinResponse.Builder out = JoinResponse.newBuilder();
-        if (message instanceof GroupAction.Pong pong) {
-            out.getPongBuilder().setNumber(pong.number());
-        } else if (message instanceof GroupAction.Assign assign) {
-            out.getAssignBuilder().addAllPartitions(owned(assign.partitions()));
-        } else if (message instanceof GroupAction.Revoke revoke) {
-            out.getRevokeBuilder().addAllPartitions(owned(revoke.partitions()));
-        } else if (message instanceof GroupAction.Welcome welcome) {
-            int timeout = (int) TimeUnit.NANOSECONDS.toMillis(welcome.sessionTimeoutNanos());
-            out.getWelcomeBuilder()
-                    .setMemberId(IdBytes.of(welcome.member()))
-                    .setSessionTimeoutMillis(timeout)
-                    .setPingIntervalMillis(timeout / PINGS)
-                    .addAllOwned(owned(welcome.owned()));
-        } else if (message instanceof GroupAction.Fence fence) {
-            out.setFenced(fenced(fence.why()));
-        } else {
-            throw new AssertionError("Unsupported group message: " + message);
+        switch (message) {
+            case GroupAction.Pong pong -> out.getPongBuilder().setNumber(pong.number());
+            case GroupAction.Assign assign -> out.getAssignBuilder().addAllPartitions(owned(assign.partitions()));
+            case GroupAction.Revoke revoke -> out.getRevokeBuilder().addAllPartitions(owned(revoke.partitions()));
+            case GroupAction.Welcome welcome -> {
+                int timeout = (int) TimeUnit.NANOSECONDS.toMillis(welcome.sessionTimeoutNanos());
+                out.getWelcomeBuilder()
+                        .setMemberId(IdBytes.of(welcome.member()))
+                        .setSessionTimeoutMillis(timeout)
+                        .setPingIntervalMillis(timeout / PINGS)
+                        .addAllOwned(owned(welcome.owned()));
+            }
+            case GroupAction.Fence fence -> out.setFenced(fenced(fence.why()));
         }
         return out.build();
     }

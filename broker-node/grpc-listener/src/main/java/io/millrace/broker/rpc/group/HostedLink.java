@@ -75,7 +75,7 @@ record HostedLink(HostedMember.Host host, Context client) implements Coordinator
                         open.send().accept(message);
                         return open;
                     });
-            var unused = sender.whenComplete((open, failure) -> {
+            var _ = sender.whenComplete((open, failure) -> {
                 if (failure != null) {
                     ended(Waiting.faultOf(failure, ""));
                 }
@@ -104,7 +104,7 @@ record HostedLink(HostedMember.Host host, Context client) implements Coordinator
 
         @Override
         public void cancel(String why) {
-            var unused = sender.thenAccept(open -> open.cancel().run());
+            var _ = sender.thenAccept(open -> open.cancel().run());
         }
 
         @Override

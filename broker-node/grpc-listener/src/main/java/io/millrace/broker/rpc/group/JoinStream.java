@@ -225,7 +225,7 @@ final class JoinStream extends ClientStream<JoinRequest, JoinResponse>
         Fault elsewhere = null;
         try {
             if (name != null) {
-                var unused = partitions.shard(partitions.home(caller.qualify(name)));
+                var _ = partitions.shard(partitions.home(caller.qualify(name)));
             }
         } catch (FaultException e) {
             elsewhere = e.fault();

@@ -45,7 +45,7 @@ final class PublishStream extends ClientStream<PublishRequest, PublishResponse> 
             return;
         }
         Context context = Context.current();
-        var unused = publishing
+        var _ = publishing
                 .publish(caller, request)
                 .whenComplete((response, failure) -> context.run(() -> {
                     if (failure == null) {

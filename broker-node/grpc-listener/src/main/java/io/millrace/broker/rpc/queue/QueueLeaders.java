@@ -29,7 +29,7 @@ record QueueLeaders(Partitions partitions) {
     @Nullable
     Endpoint elsewhere(int shard) {
         try {
-            var unused = partitions.shard(shard);
+            var _ = partitions.shard(shard);
         } catch (FaultException e) {
             if (e.fault().detail() instanceof Fault.Leader leader) {
                 return Endpoint.newBuilder()

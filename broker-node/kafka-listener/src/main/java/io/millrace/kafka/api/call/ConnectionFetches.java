@@ -29,7 +29,7 @@ public final class ConnectionFetches {
         if (known == null) {
             known = new ClientFetches(core.fetches(), core.admission(), call.loop());
             client = known;
-            var unused = call.link().closed().thenRun(known::close);
+            var _ = call.link().closed().thenRun(known::close);
         }
         return known;
     }

@@ -62,7 +62,7 @@ public final class ProduceTransaction {
             return;
         }
         Mode mode = call.version() >= FIRST_IMPLICIT ? Mode.BEGIN : Mode.VERIFY;
-        var unused = coordinator
+        var _ = coordinator
                 .addForAppends(call.caller(), id, producer, mode, places)
                 .whenComplete((tag, failure) -> {
                     if (failure == null) {

@@ -26,7 +26,7 @@ final class LargeResponses {
         // The group may replace these bytes meanwhile, and then does not count them any more.
         core.core().groups().classic().memory().holdUntil(granted, bytes);
         // The message and its serialized form exist at the same time.
-        var unused = core.core().admission().admit(call.caller(), Lane.READ, 2 * bytes, Runnable::run, grant -> {
+        var _ = core.core().admission().admit(call.caller(), Lane.READ, 2 * bytes, Runnable::run, grant -> {
             call.held().add(grant);
             granted.complete(null);
         });

@@ -159,7 +159,7 @@ final class OpenSession {
             }
         };
         Future<?> timer = core.timers().schedule(() -> thread.execute(end), millis, TimeUnit.MILLISECONDS);
-        var unused = result.whenComplete((done, failure) -> timer.cancel(false));
+        var _ = result.whenComplete((done, failure) -> timer.cancel(false));
     }
 
     private Map<PartitionId, List<Acknowledgement>> acknowledgements(

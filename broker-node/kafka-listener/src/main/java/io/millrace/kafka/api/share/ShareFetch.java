@@ -68,7 +68,7 @@ record ShareFetch(KafkaCore core, ShareSessions sessions) implements Api.Handler
     private CompletableFuture<ShareFetchResponseData> encode(ShareResponse result, Call call) {
         long bytes = result.records().mapToLong(DeliveryBatches::bytes).sum();
         CompletableFuture<Void> granted = new CompletableFuture<>();
-        var unused = core.core().admission().admit(call.caller(), Lane.READ, bytes, Runnable::run, grant -> {
+        var _ = core.core().admission().admit(call.caller(), Lane.READ, bytes, Runnable::run, grant -> {
             call.held().add(grant);
             granted.complete(null);
         });

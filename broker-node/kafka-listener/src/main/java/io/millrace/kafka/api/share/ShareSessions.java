@@ -147,7 +147,7 @@ public final class ShareSessions {
         ClientLink link = call.link();
         OfConnection connection = new OfConnection(
                 call.loop(), new SendWindow(core.core().admission(), call.caller(), link.disconnect()));
-        var unused = link.closed()
+        var _ = link.closed()
                 .thenRunAsync(
                         () -> {
                             connections.remove(link);
@@ -167,7 +167,7 @@ public final class ShareSessions {
     /** Answers after the request's wait, because clients retry at once. */
     private CompletableFuture<ShareResponse> limitReached(ShareRequest request, String message) {
         CompletableFuture<ShareResponse> response = new CompletableFuture<>();
-        var unused = core.timers()
+        var _ = core.timers()
                 .schedule(
                         () -> response.complete(ShareResponse.failed(KafkaError.SHARE_SESSION_LIMIT_REACHED, message)),
                         Objects.requireNonNull(request.fetch()).maxWaitMillis(),

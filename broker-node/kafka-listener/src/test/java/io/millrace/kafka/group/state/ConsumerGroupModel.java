@@ -271,7 +271,7 @@ final class ConsumerGroupModel {
             if (joined.error() != KafkaError.NONE) {
                 return () -> client.ended(joined.error());
             }
-            var unused = storedAssignment(client, joined.memberId(), joined.generation());
+            var _ = storedAssignment(client, joined.memberId(), joined.generation());
             return () -> client.joined(joined.memberId(), joined.generation());
         }
         return response instanceof Action.Synced synced

@@ -242,7 +242,7 @@ class GroupHistoriesTest {
             case 4 -> {
                 if (one != null && one.isAlive && !one.id.isEmpty()) {
                     one.isAlive = false;
-                    var unused = group.leave(one.id, one.instance, now);
+                    var _ = group.leave(one.id, one.instance, now);
                     perform(group.tick(now));
                 }
             }
@@ -284,14 +284,14 @@ class GroupHistoriesTest {
     @Test
     void silentMembersReleaseTheirMemoryEarly() {
         for (String id : List.of("heard", "silent")) {
-            var unused = group.join(new Join(++numbers, "consumer", member(new Client("")), id, false, true), 0);
+            var _ = group.join(new Join(++numbers, "consumer", member(new Client("")), id, false, true), 0);
         }
         long second = TimeUnit.SECONDS.toNanos(1);
-        var unusedJoins = group.tick(second);
+        var _ = group.tick(second);
         assertThat(group.heartbeat("heard", "", group.generation(), 3 * second)).isEqualTo(KafkaError.NONE);
         long bytes = group.heapBytes();
 
-        var unused = group.removeSilent(3 * second, 4 * second);
+        var _ = group.removeSilent(3 * second, 4 * second);
 
         assertThat(group.snapshot().members()).map(Snapshot.Member::id).containsExactly("heard");
         assertThat(group.heapBytes()).isLessThan(bytes);
@@ -300,17 +300,17 @@ class GroupHistoriesTest {
     @Test
     void aMemberOutlivesALeaderThatNeverSyncs() {
         for (String id : List.of("leader", "follower")) {
-            var unused = group.join(new Join(++numbers, "consumer", member(new Client("")), id, false, true), 0);
+            var _ = group.join(new Join(++numbers, "consumer", member(new Client("")), id, false, true), 0);
         }
         long joined = TimeUnit.SECONDS.toNanos(1);
-        var unusedJoins = group.tick(joined);
+        var _ = group.tick(joined);
         int generation = group.generation();
         assertThat(group.sync(++numbers, "follower", "", generation, "consumer", "range", Map.of(), joined))
                 .isEmpty();
 
         long expired = joined + TimeUnit.SECONDS.toNanos(11);
-        var unusedSyncs = group.tick(expired);
-        var unusedRest = group.tick(expired + 1);
+        var _ = group.tick(expired);
+        var _ = group.tick(expired + 1);
 
         assertThat(group.heartbeat("follower", "", generation, expired + 1))
                 .isEqualTo(KafkaError.REBALANCE_IN_PROGRESS);

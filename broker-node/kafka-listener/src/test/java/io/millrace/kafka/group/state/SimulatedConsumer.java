@@ -114,7 +114,7 @@ final class SimulatedConsumer {
             sendHeartbeat(request, instance.isEmpty() ? ConsumerHeartbeat.LEAVE : ConsumerHeartbeat.LEAVE_TEMPORARILY);
         } else if (leaves && instance.isEmpty()) {
             sent.add((group, now) -> {
-                var unused = group.leave(id, "", now);
+                var _ = group.leave(id, "", now);
                 return group.tick(now);
             });
         }

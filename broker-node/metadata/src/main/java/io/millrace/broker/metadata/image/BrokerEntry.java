@@ -146,7 +146,7 @@ public record BrokerEntry(
         if (next.incarnation() != incarnation) {
             past.add(incarnation);
             if (past.size() > MAX_FORMER) {
-                past.remove(0);
+                past.removeFirst();
             }
         }
         return new BrokerEntry(

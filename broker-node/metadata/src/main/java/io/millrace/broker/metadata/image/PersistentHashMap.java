@@ -139,6 +139,7 @@ final class PersistentHashMap<K, V> {
         return differing;
     }
 
+    @SuppressWarnings("ReferenceEquality") // shared nodes need no comparison
     private void addDiffering(Object mine, Object others, int depth, Set<K> differing) {
         if (mine == others) {
             return;

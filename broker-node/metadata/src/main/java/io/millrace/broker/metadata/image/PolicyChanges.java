@@ -82,7 +82,7 @@ public final class PolicyChanges {
                 .anyMatch(policy -> policy.appliesTo(PolicyTarget.EXCHANGE))) {
             for (ExchangeEntry exchange : image.exchanges(namespace).all()) {
                 after.checkName(PolicyTarget.EXCHANGE, exchange.name());
-                var unused = after.choose(Kind.POLICY, PolicyTarget.EXCHANGE, exchange.name(), matcher);
+                var _ = after.choose(Kind.POLICY, PolicyTarget.EXCHANGE, exchange.name(), matcher);
             }
         }
         return changedTopics(image, namespace, after, matcher);

@@ -91,7 +91,7 @@ public record PolicySet(List<StoredPolicy> all, boolean hasQuorumDefault) {
     public void checkName(PolicyTarget target, String name) {
         PolicyMatcher matcher = PolicyMatcher.checking(PolicyMatcher.NAME_STEPS);
         for (Kind kind : Kind.values()) {
-            var unused = choose(kind, target, name, matcher);
+            var _ = choose(kind, target, name, matcher);
         }
     }
 

@@ -126,7 +126,7 @@ final class CommandQueue {
         Barrier due = barrier;
         if (due != null && due.isDue().getAsBoolean()) {
             barrier = null;
-            var unused = offer(due.waiting());
+            var _ = offer(due.waiting());
         }
     }
 
@@ -174,7 +174,7 @@ final class CommandQueue {
         } catch (RuntimeException e) {
             entry = CompletableFuture.failedFuture(e);
         }
-        var unused = entry.whenComplete((results, failure) -> {
+        var _ = entry.whenComplete((results, failure) -> {
             written();
             for (int i = 0; i < some.size(); i++) {
                 complete(some.get(i).change(), results == null ? null : results.get(i), failure);

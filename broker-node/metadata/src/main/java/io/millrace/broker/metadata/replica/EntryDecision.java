@@ -106,7 +106,7 @@ final class EntryDecision {
             return fault;
         }
         try {
-            var unused = change(image, entry);
+            var _ = change(image, entry);
             return null;
         } catch (RuntimeException e) {
             return invalid(e);

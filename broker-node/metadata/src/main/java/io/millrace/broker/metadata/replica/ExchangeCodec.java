@@ -89,6 +89,7 @@ final class ExchangeCodec {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality") // an unchanged part is the same object
     static Difference difference(NamespaceSet before, NamespaceSet after) {
         List<Message> put = new ArrayList<>();
         List<Message> gone = new ArrayList<>();

@@ -46,22 +46,27 @@ final class ExchangeStore {
 
     private static byte[] key(Message row) {
         ByteArrayOutputStream key = new ByteArrayOutputStream();
-        if (row instanceof NamespaceRow namespace) {
-            key.write('n');
-            key.writeBytes(namespace.getNameBytes().toByteArray());
-        } else if (row instanceof ExchangeRow exchange) {
-            key.write('x');
-            if (!exchange.getNamespace().isEmpty()) {
-                key.writeBytes(exchange.getNamespaceBytes().toByteArray());
-                key.write(SEPARATOR);
+        switch (row) {
+            case NamespaceRow namespace -> {
+                key.write('n');
+                key.writeBytes(namespace.getNameBytes().toByteArray());
             }
-            key.writeBytes(exchange.getName().getBytes(StandardCharsets.UTF_8));
-        } else if (row instanceof PolicySetRow policies) {
-            key.write('p');
-            key.writeBytes(policies.getNamespaceBytes().toByteArray());
-        } else {
-            key.write('y');
-            key.writeBytes(row.toByteArray());
+            case ExchangeRow exchange -> {
+                key.write('x');
+                if (!exchange.getNamespace().isEmpty()) {
+                    key.writeBytes(exchange.getNamespaceBytes().toByteArray());
+                    key.write(SEPARATOR);
+                }
+                key.writeBytes(exchange.getName().getBytes(StandardCharsets.UTF_8));
+            }
+            case PolicySetRow policies -> {
+                key.write('p');
+                key.writeBytes(policies.getNamespaceBytes().toByteArray());
+            }
+            default -> {
+                key.write('y');
+                key.writeBytes(row.toByteArray());
+            }
         }
         return key.toByteArray();
     }

@@ -147,7 +147,7 @@ public final class MetadataReplica implements AutoCloseable {
                 isDue);
         return () -> {
             commands.releaseBarrier();
-            var unused = await(taken);
+            var _ = await(taken);
             ClusterImage image = snapshot.getAndSet(null);
             requireLeading(term);
             if (image == null) {

@@ -181,7 +181,7 @@ public final class MetadataShard {
 
     /** Waits until this broker shows every change that was committed before the call, by committing one without effect. */
     public void catchUp() {
-        var unused = change(MetadataEntry.newBuilder()
+        var _ = change(MetadataEntry.newBuilder()
                 .setRaiseFormats(RaiseFormats.newBuilder().setFormats(image().formats())));
     }
 
@@ -207,7 +207,7 @@ public final class MetadataShard {
 
     /** Sets limits, and removes those with an empty value. */
     public void changeQuotas(Map<QuotaKey, OptionalLong> limits) {
-        var unused = change(QuotaCodec.entry(limits));
+        var _ = change(QuotaCodec.entry(limits));
     }
 
     /** Changes the state of backups, and returns a state that contains the change. */
@@ -229,7 +229,7 @@ public final class MetadataShard {
 
     /** Makes a change, and returns an image that contains it. */
     ClusterImage change(MetadataEntry.Builder entry) {
-        var unused = submitAndAwait(entry);
+        var _ = submitAndAwait(entry);
         return view.image();
     }
 
@@ -261,7 +261,7 @@ public final class MetadataShard {
 
     /** Waits briefly until this broker shows a later version. */
     void awaitNewerThan(ClusterImage image) {
-        var unused = await(image.version() + 1, clock.getAsLong() + SEARCH_NANOS);
+        var _ = await(image.version() + 1, clock.getAsLong() + SEARCH_NANOS);
     }
 
     private MetadataChange shown(MetadataChange change, long deadlineNanos) {

@@ -75,7 +75,7 @@ public final class MetadataTerm {
     /** Waits for a time, or until {@link #end}. Then it does the {@link #check}. */
     public void pause(long nanos) {
         try {
-            var unused = replica.callClock().await(ended, nanos);
+            var _ = replica.callClock().await(ended, nanos);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw Faults.failed(ErrorCode.STOPPING, "shard/0", "The broker is stopping.", e);

@@ -53,6 +53,6 @@ public record NamespaceEntries(MetadataShard metadata) {
     }
 
     public void changePolicies(Namespace namespace, PolicyCommand.Builder command) {
-        var unused = metadata.change(MetadataEntry.newBuilder().setPolicy(command.setNamespace(namespace.stored())));
+        var _ = metadata.change(MetadataEntry.newBuilder().setPolicy(command.setNamespace(namespace.stored())));
     }
 }

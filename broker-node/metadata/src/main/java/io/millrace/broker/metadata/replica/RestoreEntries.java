@@ -81,7 +81,7 @@ public record RestoreEntries(MetadataShard metadata, ByteString id) {
     }
 
     private void change(RestoreCommand.Builder command) {
-        var unused = metadata.change(MetadataEntry.newBuilder().setRestore(command.setId(id)));
+        var _ = metadata.change(MetadataEntry.newBuilder().setRestore(command.setId(id)));
     }
 
     /** Returns what a command changes. Pure. */

@@ -132,7 +132,7 @@ public record TopicEntries(MetadataShard metadata) {
 
     /** Creates a topic with its only queue, as {@link SharedChanges#declare} does, but in an entry of its own. */
     public void declareQueue(NewTopic topic, QueueEntry queue) {
-        var unused = metadata.change(MetadataEntry.newBuilder().setDeclareQueue(MetadataCodec.declare(topic, queue)));
+        var _ = metadata.change(MetadataEntry.newBuilder().setDeclareQueue(MetadataCodec.declare(topic, queue)));
     }
 
     /** Begins the deletion of a queue that may have dead letters. */
@@ -191,7 +191,7 @@ public record TopicEntries(MetadataShard metadata) {
             return metadata.submitAndAwait(MetadataEntry.newBuilder().setList(list))
                     .refusals();
         }
-        var unused = metadata.submitAndAwait(list.getCommands(0).toBuilder());
+        var _ = metadata.submitAndAwait(list.getCommands(0).toBuilder());
         return List.of(Optional.empty());
     }
 }

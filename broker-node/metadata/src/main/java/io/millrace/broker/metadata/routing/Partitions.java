@@ -83,7 +83,7 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
     public Topic topic(Caller caller, String name) {
         caller.requireTopic(Operation.DESCRIBE, name);
         if (routes.isStarting()) {
-            var unused = currentImage(Topic.resource(name));
+            var _ = currentImage(Topic.resource(name));
         }
         return live(find(current -> current.topic(caller.qualify(name)), name), name);
     }
@@ -221,7 +221,7 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
 
     /** Returns the id of an existing partition. */
     public static PartitionId idOf(Topic topic, int number) {
-        var unused = shardOf(topic, number);
+        var _ = shardOf(topic, number);
         return new PartitionId(topic.id(), number);
     }
 

@@ -81,7 +81,7 @@ public interface Routes {
                         : new Leader(leadership.term(), leadership.leading() ? self : LeaderTable.UNKNOWN);
             }
 
-            /** A standalone broker leads its shards before it serves, so there are no changes. */
+            // A standalone broker leads its shards before it serves, so there are no changes.
             @Override
             public void listen(Runnable listener) {}
 

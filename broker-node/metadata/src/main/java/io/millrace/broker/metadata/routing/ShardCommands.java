@@ -151,7 +151,7 @@ public final class ShardCommands {
             groupLimit.take(led.id(), led, create.name(), partitions.image());
         }
         if (command instanceof ShardCommand.TrimPartition trim) {
-            var unused = led.executeTogether(
+            var _ = led.executeTogether(
                     new PositionReads(led.groups(), led.stored()).advancesBefore(trim), scope.deadlineNanos());
         }
         return scope.resumeByDeadline(led.execute(command, scope.deadlineNanos()), resource)
@@ -174,7 +174,7 @@ public final class ShardCommands {
 
     /** Executes commands in their order, and throws the first refusal. They share one log entry if this broker leads. */
     public void executeAll(Route route, List<ShardCommand<?>> commands, long deadlineNanos) {
-        var unused = router.await(
+        var _ = router.await(
                 deadlineNanos,
                 scope -> router.atLeader(
                         scope,

@@ -30,7 +30,7 @@ final class WaitingThread implements Executor {
 
     /** Runs steps until the operation has ended, and returns its result or throws its failure. Later steps never run. */
     <T extends @Nullable Object> T await(CompletableFuture<T> operation, CallClock clock) {
-        var unused = operation.whenComplete((value, failure) -> wakeUp.complete(true));
+        var _ = operation.whenComplete((value, failure) -> wakeUp.complete(true));
         try {
             while (!operation.isDone()) {
                 wakeUp = new CompletableFuture<>();

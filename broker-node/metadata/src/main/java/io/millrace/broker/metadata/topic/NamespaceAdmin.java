@@ -75,7 +75,7 @@ public record NamespaceAdmin(MetadataShard metadata, Partitions partitions) {
         if (exists(namespace) && caller.in(namespace).mayEnter()) {
             return false;
         }
-        var unused = caller.administer(Operation.CREATE, Resource.namespace(namespace.checked()), false);
+        var _ = caller.administer(Operation.CREATE, Resource.namespace(namespace.checked()), false);
         throwIfRefused(NamespaceChanges.put(metadata.image(), namespace));
         return true;
     }

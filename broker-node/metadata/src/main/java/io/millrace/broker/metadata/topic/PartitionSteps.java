@@ -80,7 +80,7 @@ public record PartitionSteps(
     private boolean endSplit(Topic topic) {
         long deadlineNanos = nanos.getAsLong() + SPLIT_TIMEOUT_NANOS;
         SortedMap<Integer, Long> ends = new TreeMap<>();
-        var unused = commands.router().run(deadlineNanos, image -> {
+        var _ = commands.router().run(deadlineNanos, image -> {
             Topic now = Partitions.asOf(image, topic);
             for (int shard : now.shards()) {
                 for (SplitPartitions split : splits(shard, now, topic)) {
@@ -92,7 +92,7 @@ public record PartitionSteps(
             }
             return true;
         });
-        var unusedImage = entries.endSplit(topic, List.copyOf(ends.values()), epochBases.get());
+        var _ = entries.endSplit(topic, List.copyOf(ends.values()), epochBases.get());
         return true;
     }
 

@@ -68,7 +68,7 @@ public record PolicyAdmin(MetadataShard metadata) {
                 .map(policy -> authorize(caller, Operation.ALTER, policy))
                 .reduce(Change::and)
                 .ifPresent(change -> change.run(() -> {
-                    var unused = previewPut(caller, wanted);
+                    var _ = previewPut(caller, wanted);
                     metadata.namespaces()
                             .changePolicies(
                                     caller.namespace(),
@@ -101,7 +101,7 @@ public record PolicyAdmin(MetadataShard metadata) {
     public boolean delete(Caller caller, Kind kind, String name) {
         Optional<StoredPolicy> known = get(caller, kind, name).map(StoredPolicy::of);
         known.ifPresent(policy -> authorize(caller, Operation.DELETE, policy).run(() -> {
-            var unused = previewDelete(caller, policy.definition());
+            var _ = previewDelete(caller, policy.definition());
             metadata.namespaces()
                     .changePolicies(
                             caller.namespace(), PolicyCommand.newBuilder().setRemove(policy.row()));
@@ -112,7 +112,7 @@ public record PolicyAdmin(MetadataShard metadata) {
 
     /** Checks the deletion of a policy, and returns its result. Queues fall back to the next matching policy. */
     public Preview previewDelete(Caller caller, PolicyDefinition known) {
-        var unused = authorize(caller, Operation.DELETE, StoredPolicy.of(known));
+        var _ = authorize(caller, Operation.DELETE, StoredPolicy.of(known));
         ClusterImage image = metadata.image();
         return new Preview(
                 image,

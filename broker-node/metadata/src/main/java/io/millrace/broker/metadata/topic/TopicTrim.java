@@ -67,7 +67,7 @@ record TopicTrim(Topic topic, ShardCommands commands, long deadlineNanos) {
 
     private long resolve(int number, long wanted, @Nullable Bounds bounds) {
         if (bounds == null) {
-            var unused = Partitions.shardOf(topic, number); // This throws if the topic has no such partition.
+            var _ = Partitions.shardOf(topic, number); // This throws if the topic has no such partition.
             throw Faults.failed(ErrorCode.TOPIC_NOT_READY, topic.resource(), "The partition is being created.");
         }
         long start = wanted == Topics.Trim.END ? bounds.logEnd() : wanted;

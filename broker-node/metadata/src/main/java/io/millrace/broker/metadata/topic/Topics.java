@@ -332,7 +332,7 @@ public record Topics(
 
     /** Deletes a topic. Returns once no shard has data of the topic any more. */
     public void delete(Caller caller, String name, long deadlineNanos) {
-        var unused = deleteAll(caller, List.of(new Deletion(name, null)), deadlineNanos)
+        var _ = deleteAll(caller, List.of(new Deletion(name, null)), deadlineNanos)
                 .get(0)
                 .get();
     }
@@ -560,7 +560,7 @@ public record Topics(
             planned.checkShare(caller.namespace(), more);
             boolean splits = metadata.image().has(Capability.SPLITS);
             // The metadata's refusals come first, because no confirmation lifts them.
-            var unused = preview(new Growth(topic, increase.count(), epochBases, splits, false));
+            var _ = preview(new Growth(topic, increase.count(), epochBases, splits, false));
             // This also shows that all shards have leaders. A split that waits for one blocks the writes to the others.
             boolean hasRecords = bounds(topic, Numbers.ALL, deadlineNanos).values().stream()
                     .anyMatch(one -> one.logStart() < one.logEnd());
@@ -604,14 +604,14 @@ public record Topics(
 
     /** Blocks until the announced partitions of a topic can be used, and until this broker shows them. */
     public void awaitGrowth(Topic topic, long deadlineNanos) {
-        var unused = reconciler.await(List.of(topic), deadlineNanos).get(0).get();
+        var _ = reconciler.await(List.of(topic), deadlineNanos).get(0).get();
     }
 
     /** Makes a topic read-only or writable. Returns the topic once all its shards have applied the change. */
     public Topic setReadOnly(Caller caller, String name, boolean readOnly, long deadlineNanos) {
         return change(caller, Operation.ALTER, name, "read-only=" + readOnly).get(() -> {
             Topic topic = partitions.topic(caller, name);
-            var unused = metadata.changeMirrors(MirrorCommands.setReadOnly(topic, readOnly));
+            var _ = metadata.changeMirrors(MirrorCommands.setReadOnly(topic, readOnly));
             return live(reconciler
                     .await(List.of(current(topic)), deadlineNanos)
                     .get(0)

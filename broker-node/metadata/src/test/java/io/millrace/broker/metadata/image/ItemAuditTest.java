@@ -25,7 +25,7 @@ final class ItemAuditTest {
                 (who, operation, resource, result) ->
                         lines.add((result.outcome() + " " + result.detail() + " " + result.error()).trim()));
         Caller caller = new Caller(Access.LOCAL_ADMINISTRATOR, "", Caller.BROKER.login(), Namespace.DEFAULT, access);
-        var unused = caller.change(Operation.DELETE, Resource.topic("orders"))
+        var _ = caller.change(Operation.DELETE, Resource.topic("orders"))
                 .with("trim")
                 .getItems(() -> true, done -> Audit.Result.joined(Stream.of(items)));
     }

@@ -56,9 +56,9 @@ class CommandQueueTest {
 
         CompletableFuture<MetadataChange> taken = stalled.addAt(snapshot, ANY_TERM, isDue::get);
         stalled.releaseBarrier();
-        var unused = stalled.add(changes.get(0), ANY_TERM);
+        var _ = stalled.add(changes.get(0), ANY_TERM);
         isDue.set(true);
-        var unusedToo = stalled.add(changes.get(1), ANY_TERM);
+        var _ = stalled.add(changes.get(1), ANY_TERM);
         stalled.releaseBarrier();
         while (!tasks.isEmpty()) {
             tasks.remove(0).run();

@@ -73,7 +73,7 @@ class ImagePartsTest {
                 TopicChanges.create(ClusterImageTest.formed(1), ClusterImageTest.topic(1, "old", 1)));
         ClusterImage next = ClusterImageTest.changed(TopicChanges.create(replica, ClusterImageTest.topic(2, "new", 1)));
         ImageParts parts = new ImageParts();
-        var unused = join(parts, ImageParts.split(replica, ClusterImage.EMPTY));
+        var _ = join(parts, ImageParts.split(replica, ClusterImage.EMPTY));
 
         parts.share(replica);
 

@@ -150,7 +150,7 @@ final class MetadataReplicaTest {
                     .withState(1, BrokerEntry.State.DRAINING)
                     .withReplicas(Map.of(1, List.of(2)));
             PlacementUpdate first = PlacementUpdate.of(metadata.image()).withState(2, BrokerEntry.State.DRAINING);
-            var unused = metadata.takeProducerIds(1); // other changes are no conflict
+            var _ = metadata.takeProducerIds(1); // other changes are no conflict
             List<ClusterImage> seen = new ArrayList<>();
 
             brokers.update(image -> {
@@ -191,7 +191,7 @@ final class MetadataReplicaTest {
                 MetadataReplica replica =
                         new MetadataReplica(log, machine, index, Time.of(time, time), Duration.ofSeconds(20))) {
             if (areShared) {
-                var unused = log.log
+                var _ = log.log
                         .propose(new ReplicatedLog.Proposal(
                                 1,
                                 0,

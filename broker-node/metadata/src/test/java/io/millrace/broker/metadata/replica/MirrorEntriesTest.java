@@ -112,7 +112,7 @@ final class MirrorEntriesTest {
         apply(MirrorCommands.setReadOnly(topic(), true));
         confirm();
         apply(MirrorCommands.adopt(topic(), "old", ORIGIN, 3_000_000, ""));
-        var unused = decide(MirrorCommands.removeLink("old"));
+        var _ = decide(MirrorCommands.removeLink("old"));
 
         List<String> distinct = written.stream().distinct().toList();
         if (Boolean.getBoolean("millrace.rewrite")) {

@@ -303,7 +303,7 @@ public final class SimulatedMetadata {
 
         void catchUp() {
             while (applied < entries.size()) {
-                var unused = applyNext();
+                var _ = applyNext();
             }
         }
 

@@ -188,7 +188,7 @@ public final class SimulatedNetwork implements AutoCloseable {
                 long timeoutNanos,
                 BiConsumer<A, @Nullable Throwable> respond) {
             CallScope scope = router.scope(pool, Duration.ofNanos(timeoutNanos));
-            var unused = scope.start(() -> router.handlers().call(method, request, scope))
+            var _ = scope.start(() -> router.handlers().call(method, request, scope))
                     .whenComplete((value, failure) -> {
                         if (failure != null && !(Futures.unwrap(failure) instanceof FaultException)) {
                             simulation.after(0, () -> {

@@ -252,7 +252,7 @@ public final class SimulatedReplica {
         for (int next = (int) Math.max(0, index.applied().raftIndex()) + 1; next <= log.lastIndex(); next++) {
             replayNanos =
                     simulation.nanos() - Math.max(openedNanos, log.entry(next).commitNanos());
-            var unused = apply(next);
+            var _ = apply(next);
         }
         replayNanos = 0;
     }

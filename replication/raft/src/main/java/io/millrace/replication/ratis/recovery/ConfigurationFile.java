@@ -78,7 +78,7 @@ public record ConfigurationFile(Path current) {
 
     private static boolean hasValidId(RaftPeerProto peer) {
         try {
-            var unused = RaftVoter.incarnation(peer.getId().toStringUtf8());
+            var _ = RaftVoter.incarnation(peer.getId().toStringUtf8());
             return true;
         } catch (IllegalArgumentException e) {
             return false;

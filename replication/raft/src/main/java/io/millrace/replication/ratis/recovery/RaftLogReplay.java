@@ -107,7 +107,7 @@ public final class RaftLogReplay {
                 }
                 return false;
             }
-            var unused = machine.apply(
+            var _ = machine.apply(
                     entry.getTerm(),
                     entry.getIndex(),
                     envelope.body(),

@@ -97,7 +97,7 @@ final class GroupLane {
             return; // The request has failed already, and Ratis would log it as an error.
         }
         try {
-            var unused = question.ask().whenComplete((reply, failure) -> {
+            var _ = question.ask().whenComplete((reply, failure) -> {
                 if (failure == null) {
                     answer.complete(reply);
                 } else {

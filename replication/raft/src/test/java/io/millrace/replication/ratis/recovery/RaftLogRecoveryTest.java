@@ -50,7 +50,7 @@ class RaftLogRecoveryTest {
         for (int run = 0; run < 2; run++) {
             try (TestShard shard = TestShard.open(written)) {
                 for (int i = 0; i < ENTRIES; i++) {
-                    var unused = shard.propose("e" + (run * ENTRIES + i), 100).get(20, TimeUnit.SECONDS);
+                    var _ = shard.propose("e" + (run * ENTRIES + i), 100).get(20, TimeUnit.SECONDS);
                 }
             }
         }
@@ -88,7 +88,7 @@ class RaftLogRecoveryTest {
             assertThat(shard.applied())
                     .isEqualTo(
                             IntStream.range(0, entries).mapToObj(i -> "e" + i).toList());
-            var unused = shard.propose("next", 100).get(20, TimeUnit.SECONDS);
+            var _ = shard.propose("next", 100).get(20, TimeUnit.SECONDS);
             assertThat(shard.applied()).hasSize(entries + 1).last().isEqualTo("next");
         }
     }

@@ -62,7 +62,7 @@ class GroupLaneTest {
                 failure -> {});
         CompletableFuture<byte[]> first = new CompletableFuture<>();
         AtomicBoolean hasRun = new AtomicBoolean();
-        var unused = lane.inOrder(() -> CompletableFuture.completedFuture(first.join()));
+        var _ = lane.inOrder(() -> CompletableFuture.completedFuture(first.join()));
         CompletableFuture<byte[]> second = lane.inOrder(() -> {
             hasRun.set(true);
             return first;

@@ -92,7 +92,7 @@ class SlowVotesTest {
     @Test
     void theRealVoteAlwaysComesFromTheVoter() {
         voteAfter(SlowVotes.LATE);
-        var unused = preVoteWith(reply(5, true));
+        var _ = preVoteWith(reply(5, true));
         last().reply().complete(reply(6, true));
 
         var vote = request(vote(6));

@@ -48,7 +48,7 @@ record CommandType<C extends ShardCommand<R>, R extends CommandResult>(
             Function<M, C> decoder,
             BiFunction<C, ApplyContext, CommandResult> applier) {
         var probe = io.millrace.internal.v1.ShardCommand.newBuilder();
-        var unused = field.apply(probe);
+        var _ = field.apply(probe);
         return new CommandType<>(
                 commandClass,
                 probe.getCommandCase(),
@@ -71,7 +71,7 @@ record CommandType<C extends ShardCommand<R>, R extends CommandResult>(
             BiConsumer<R, M> encode,
             Function<M, R> decode) {
         ExecuteResponse.Builder probe = ExecuteResponse.newBuilder();
-        var unused = field.apply(probe);
+        var _ = field.apply(probe);
         Forwarding<C, R> allowed = new Forwarding<>(
                 isAllowed,
                 probe.getResultCase(),

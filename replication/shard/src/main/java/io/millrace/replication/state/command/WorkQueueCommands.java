@@ -122,34 +122,29 @@ final class WorkQueueCommands {
     }
 
     private static void encodeResult(QueueResult result, io.millrace.internal.v1.QueueChanged.Builder wire) {
-        if (result instanceof QueueResult.Attached attached) {
-            wire.setAttached(attached.created());
-        } else if (result instanceof QueueResult.Detached detached) {
-            wire.setDetached(detached.existed());
-        } else if (result instanceof QueueResult.DeadLeft left) {
-            wire.setDeadLeft(left.records());
-        } else if (result instanceof QueueResult.Redriven redriven) {
-            wire.setRedriven(redriven.records());
-        } else if (result instanceof QueueResult.Rewound rewound) {
-            wire.setRewound(QueueRewound.newBuilder()
-                    .setFrom(rewound.again().from())
-                    .setTo(rewound.again().to()));
-        } else if (result instanceof QueueResult.Purged purged) {
-            wire.setPurged(QueuePurged.newBuilder().setRecords(purged.records()).setMore(purged.more()));
-        } else if (result instanceof QueueResult.Forgotten forgotten) {
-            wire.setForgotten(forgotten.records());
-        } else if (result instanceof QueueResult.Parked parked) {
-            wire.setParked(parked.changed());
-        } else if (result instanceof QueueResult.Postponed postponed) {
-            QueueRecord.State state = postponed.state();
-            wire.setPostponed(
-                    QueuePostponed.newBuilder().setDone(state == null).setState(state == null ? 0 : state.number()));
-        } else if (result instanceof QueueResult.Imported imported) {
-            wire.setImported(imported.low());
-        } else if (result instanceof QueueResult.Unknown) {
-            wire.setUnknown(true);
-        } else {
-            throw new IllegalStateException("result cannot be forwarded: " + result);
+        switch (result) {
+            case QueueResult.Attached attached -> wire.setAttached(attached.created());
+            case QueueResult.Detached detached -> wire.setDetached(detached.existed());
+            case QueueResult.DeadLeft left -> wire.setDeadLeft(left.records());
+            case QueueResult.Redriven redriven -> wire.setRedriven(redriven.records());
+            case QueueResult.Rewound rewound ->
+                wire.setRewound(QueueRewound.newBuilder()
+                        .setFrom(rewound.again().from())
+                        .setTo(rewound.again().to()));
+            case QueueResult.Purged purged ->
+                wire.setPurged(
+                        QueuePurged.newBuilder().setRecords(purged.records()).setMore(purged.more()));
+            case QueueResult.Forgotten forgotten -> wire.setForgotten(forgotten.records());
+            case QueueResult.Parked parked -> wire.setParked(parked.changed());
+            case QueueResult.Postponed postponed -> {
+                QueueRecord.State state = postponed.state();
+                wire.setPostponed(QueuePostponed.newBuilder()
+                        .setDone(state == null)
+                        .setState(state == null ? 0 : state.number()));
+            }
+            case QueueResult.Imported imported -> wire.setImported(imported.low());
+            case QueueResult.Unknown _ -> wire.setUnknown(true);
+            default -> throw new IllegalStateException("result cannot be forwarded: " + result);
         }
     }
 

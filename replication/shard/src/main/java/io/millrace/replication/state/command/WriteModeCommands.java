@@ -82,7 +82,7 @@ final class WriteModeCommands {
         boolean isComplete = command.mode() == WriteMode.WRITABLE && !command.isFailover();
         if (becomesMirror(partition, command)) {
             // The producers continue at the source, so their sequences here would be outdated after a promotion.
-            var unused = ProducerRow.deleteSome(rows, handle, Integer.MAX_VALUE);
+            var _ = ProducerRow.deleteSome(rows, handle, Integer.MAX_VALUE);
             MirrorRow.putProgress(rows, handle, MirrorProgress.NONE);
             PositionRow.changeAll(rows, handle, known -> asMirrored(known, partition));
         } else if (partition.write().isMirror() && command.mode() != WriteMode.MIRROR && !isComplete) {

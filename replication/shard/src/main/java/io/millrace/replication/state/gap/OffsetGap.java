@@ -51,7 +51,7 @@ public record OffsetGap(long size) {
         PositionRow.changeAll(rows, handle, known -> hasReadAll(known, partition) ? at(gap.to(), epoch, known) : known);
         QueueChange skip = new QueueChange.Lease(0, List.of(), List.of(gap), List.of(), FirstLeases.UNKNOWN, true);
         for (UUID queue : QueueRows.queuesOf(rows, handle)) {
-            var unused = QueueCommands.apply(handle, queue, skip, partition.logStart(), gap.to(), timeMicros, rows);
+            var _ = QueueCommands.apply(handle, queue, skip, partition.logStart(), gap.to(), timeMicros, rows);
         }
     }
 

@@ -110,7 +110,7 @@ final class OpenQueue {
 
     /** Marks offsets that contain no record as settled. */
     void skip(QueueChange.Range hole, boolean writesRuns) {
-        var unused = bits.setAll(Math.max(hole.from(), mark.low()), Math.min(hole.to(), logEnd), writesRuns);
+        var _ = bits.setAll(Math.max(hole.from(), mark.low()), Math.min(hole.to(), logEnd), writesRuns);
     }
 
     /**

@@ -41,76 +41,79 @@ public final class QueueChangeCodec {
     private QueueChangeCodec() {}
 
     public static void encode(QueueChange change, QueueCommand.Builder out) {
-        if (change instanceof QueueChange.Attach attach) {
-            out.setAttach(AttachQueue.newBuilder().setAtStart(attach.atStart()));
-            attach.offset().ifPresent(out.getAttachBuilder()::setOffset);
-        } else if (change instanceof QueueChange.Detach detach) {
-            out.setDetach(DetachQueue.newBuilder().setKeepsDead(detach.keepsDead()));
-        } else if (change instanceof QueueChange.Reset reset) {
-            out.setResetTo(reset.to());
-        } else if (change instanceof QueueChange.Import state) {
-            ImportQueue.Builder wire =
-                    out.getImportStateBuilder().setLow(state.low()).setSourceMicros(state.sourceMicros());
-            state.records()
-                    .forEach(one ->
-                            wire.addRecordsBuilder().setOffset(one.offset()).setRow(QueueRows.toMessage(one)));
-        } else if (change instanceof QueueChange.Lease lease) {
-            LeaseRecords.Builder records = LeaseRecords.newBuilder()
-                    .setHorizon(lease.horizon())
-                    .addAllAgain(lease.again())
-                    .setWritesRuns(lease.writesRuns());
-            lease.holes()
-                    .forEach(hole -> records.addHoles(
-                            OffsetRange.newBuilder().setFrom(hole.from()).setTo(hole.to())));
-            lease.delayed().forEach(one -> records.addDelayed(delayed(one)));
-            if (!lease.first().equals(FirstLeases.UNKNOWN)) {
-                records.setFirst(first(lease.first()));
+        switch (change) {
+            case QueueChange.Attach attach -> {
+                out.setAttach(AttachQueue.newBuilder().setAtStart(attach.atStart()));
+                attach.offset().ifPresent(out.getAttachBuilder()::setOffset);
             }
-            out.setLease(records);
-        } else if (change instanceof QueueChange.Rest) {
-            out.setRest(RestQueue.getDefaultInstance());
-        } else if (change instanceof QueueChange.Settle settle) {
-            SettleRecords.Builder records = SettleRecords.newBuilder()
-                    .setMaxFailures(settle.maxFailures())
-                    .setSurvivesPurge(settle.survivesPurge())
-                    .setFirstRank(settle.firstRank());
-            settle.settlements().forEach(one -> records.addSettlements(settlement(one)));
-            out.setSettle(records);
-        } else if (change instanceof QueueChange.Redrive redrive) {
-            out.setRedrive(RedriveRecords.newBuilder()
-                    .addAllOffsets(redrive.offsets())
-                    .setForgetFailures(redrive.forgetFailures()));
-        } else if (change instanceof QueueChange.Retire retire) {
-            RetireRecords.Builder records = RetireRecords.newBuilder()
-                    .setCause(RetireCause.forNumber(retire.cause().number()))
-                    .setKeep(retire.keep())
-                    .setReason(retire.reason());
-            retire.records().forEach(one -> records.addRecords(retired(one)));
-            out.setRetire(records);
-        } else if (change instanceof QueueChange.Rewind rewind) {
-            out.setRewind(RewindQueue.newBuilder().setTo(rewind.to()));
-        } else if (change instanceof QueueChange.Redo redo) {
-            RedoRecords.Builder records =
-                    RedoRecords.newBuilder().setFrom(redo.from()).setTo(redo.to());
-            redo.records().forEach(one -> records.addRecords(delayed(one)));
-            out.setRedo(records);
-        } else if (change instanceof QueueChange.Purge purge) {
-            out.setPurge(PurgeQueue.newBuilder()
-                    .setTo(purge.to())
-                    .setKeepsDelayed(purge.keepsDelayed())
-                    .setWritesRuns(purge.writesRuns()));
-        } else if (change instanceof QueueChange.Forget forget) {
-            out.setForget(
-                    ForgetRecords.newBuilder().addAllOffsets(forget.offsets()).setExpired(forget.countsAsExpired()));
-        } else if (change instanceof QueueChange.Park park) {
-            out.setPark(park(park));
-        } else if (change instanceof QueueChange.Postpone postpone) {
-            out.setPostpone(PostponeRecord.newBuilder()
-                    .setRecord(delayed(postpone.record()))
-                    .setWasDueMicros(postpone.wasDueMicros())
-                    .setCancel(postpone.isCancelled()));
-        } else {
-            throw new AssertionError("no encoding for queue change: " + change);
+            case QueueChange.Detach detach ->
+                out.setDetach(DetachQueue.newBuilder().setKeepsDead(detach.keepsDead()));
+            case QueueChange.Reset reset -> out.setResetTo(reset.to());
+            case QueueChange.Import state -> {
+                ImportQueue.Builder wire =
+                        out.getImportStateBuilder().setLow(state.low()).setSourceMicros(state.sourceMicros());
+                state.records()
+                        .forEach(one ->
+                                wire.addRecordsBuilder().setOffset(one.offset()).setRow(QueueRows.toMessage(one)));
+            }
+            case QueueChange.Lease lease -> {
+                LeaseRecords.Builder records = LeaseRecords.newBuilder()
+                        .setHorizon(lease.horizon())
+                        .addAllAgain(lease.again())
+                        .setWritesRuns(lease.writesRuns());
+                lease.holes()
+                        .forEach(hole -> records.addHoles(
+                                OffsetRange.newBuilder().setFrom(hole.from()).setTo(hole.to())));
+                lease.delayed().forEach(one -> records.addDelayed(delayed(one)));
+                if (!lease.first().equals(FirstLeases.UNKNOWN)) {
+                    records.setFirst(first(lease.first()));
+                }
+                out.setLease(records);
+            }
+            case QueueChange.Rest _ -> out.setRest(RestQueue.getDefaultInstance());
+            case QueueChange.Settle settle -> {
+                SettleRecords.Builder records = SettleRecords.newBuilder()
+                        .setMaxFailures(settle.maxFailures())
+                        .setSurvivesPurge(settle.survivesPurge())
+                        .setFirstRank(settle.firstRank());
+                settle.settlements().forEach(one -> records.addSettlements(settlement(one)));
+                out.setSettle(records);
+            }
+            case QueueChange.Redrive redrive ->
+                out.setRedrive(RedriveRecords.newBuilder()
+                        .addAllOffsets(redrive.offsets())
+                        .setForgetFailures(redrive.forgetFailures()));
+            case QueueChange.Retire retire -> {
+                RetireRecords.Builder records = RetireRecords.newBuilder()
+                        .setCause(RetireCause.forNumber(retire.cause().number()))
+                        .setKeep(retire.keep())
+                        .setReason(retire.reason());
+                retire.records().forEach(one -> records.addRecords(retired(one)));
+                out.setRetire(records);
+            }
+            case QueueChange.Rewind rewind ->
+                out.setRewind(RewindQueue.newBuilder().setTo(rewind.to()));
+            case QueueChange.Redo redo -> {
+                RedoRecords.Builder records =
+                        RedoRecords.newBuilder().setFrom(redo.from()).setTo(redo.to());
+                redo.records().forEach(one -> records.addRecords(delayed(one)));
+                out.setRedo(records);
+            }
+            case QueueChange.Purge purge ->
+                out.setPurge(PurgeQueue.newBuilder()
+                        .setTo(purge.to())
+                        .setKeepsDelayed(purge.keepsDelayed())
+                        .setWritesRuns(purge.writesRuns()));
+            case QueueChange.Forget forget ->
+                out.setForget(ForgetRecords.newBuilder()
+                        .addAllOffsets(forget.offsets())
+                        .setExpired(forget.countsAsExpired()));
+            case QueueChange.Park park -> out.setPark(park(park));
+            case QueueChange.Postpone postpone ->
+                out.setPostpone(PostponeRecord.newBuilder()
+                        .setRecord(delayed(postpone.record()))
+                        .setWasDueMicros(postpone.wasDueMicros())
+                        .setCancel(postpone.isCancelled()));
         }
     }
 

@@ -30,7 +30,7 @@ public final class ReassignmentPayloads {
         ImportStep step = parse(ImportStep.parser(), bytes);
         check(step.getPrepare());
         for (ImportStep.Row row : step.getRowsList()) {
-            var unused = StateRange.of(row.getRange());
+            var _ = StateRange.of(row.getRange());
         }
         long batches = 0;
         for (ImportStep.Log log : step.getLogsList()) {
@@ -39,7 +39,7 @@ public final class ReassignmentPayloads {
                     throw new UnknownEntryException("the import has invalid append times");
                 }
                 if (extent.hasLocation()) {
-                    var unused = BlockMessages.decode(extent.getLocation());
+                    var _ = BlockMessages.decode(extent.getLocation());
                 } else {
                     batches += extent.getLength();
                 }

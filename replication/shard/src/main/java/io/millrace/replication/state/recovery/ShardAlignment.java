@@ -87,7 +87,7 @@ public record ShardAlignment(
         long before = ShardRow.timeMicros(rows);
         long time = Math.max(before, timeMicros);
         ShardContents.forEachTransaction(rows, transaction -> TransactionRows.put(rows, retired(transaction, time)));
-        var unused = Applier.apply(
+        var _ = Applier.apply(
                 new EntryContext(term, raftIndex, before),
                 new EntryHeader(time, List.of(), all),
                 null,

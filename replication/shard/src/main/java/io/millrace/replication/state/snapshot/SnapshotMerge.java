@@ -42,7 +42,7 @@ public final class SnapshotMerge {
     private static void replace(Cursor earlier, Cursor later, Consumer<SnapshotEntry> out) {
         SnapshotEntry first = later.take();
         begin(first, out);
-        var unused = earlier.take();
+        var _ = earlier.take();
         Consumer<SnapshotEntry> kept = entry -> {
             if (isKept(entry, first.getPartition())) {
                 out.accept(entry);

@@ -87,6 +87,6 @@ class SettledBitsTest {
     }
 
     private void apply(QueueChange change) {
-        var unused = QueueCommands.apply(1, QUEUE, change, 0, WIDE + 1, 1_000, rows);
+        var _ = QueueCommands.apply(1, QUEUE, change, 0, WIDE + 1, 1_000, rows);
     }
 }

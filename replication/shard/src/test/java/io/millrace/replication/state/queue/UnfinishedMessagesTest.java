@@ -88,6 +88,6 @@ class UnfinishedMessagesTest {
     }
 
     private void apply(QueueChange change) {
-        var unused = QueueCommands.apply(1, QUEUE, change, 0, END, 1_000, rows);
+        var _ = QueueCommands.apply(1, QUEUE, change, 0, END, 1_000, rows);
     }
 }
