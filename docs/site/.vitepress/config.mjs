@@ -1,8 +1,13 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import { defineConfig } from 'vitepress';
 
 const page = (text, link) => ({ text, link });
+
+function isExampleProgram(link) {
+  const file = link.match(/\/((?:java|python)\/[^/]+\.(?:java|py))$/)?.[1];
+  return file !== undefined && existsSync(new URL(`../../../examples/${file}`, import.meta.url));
+}
 
 // The sidebar has the sections and links of docs/README.md.
 const sidebar = readFileSync(new URL('../../README.md', import.meta.url), 'utf8')
@@ -28,7 +33,7 @@ export default defineConfig({
     'deploy/demo/README.md': 'deploy/demo/index.md',
   },
   // Links to a local broker and to source files are not pages of the site. All other links are checked.
-  ignoreDeadLinks: [/^https?:\/\/localhost/, (link) => !/\.(md|html)($|#)/.test(link) && /LICENSE|NOTICE|\/(proto|deploy|integration-tests|benchmarks)\//.test(link)],
+  ignoreDeadLinks: [/^https?:\/\/localhost/, isExampleProgram, (link) => !/\.(md|html)($|#)/.test(link) && /LICENSE|NOTICE|\/(proto|deploy|integration-tests|benchmarks)\//.test(link)],
   cleanUrls: true,
   themeConfig: {
     search: { provider: 'local' },
