@@ -34,8 +34,8 @@ jobs:
     env:
       ARCHITECTURE: ${{ matrix.architecture }}
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-java@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: 25
@@ -61,7 +61,7 @@ jobs:
             deploy/target/release
           docker run --rm "millrace:$version" version | grep -Fx "millrace $version"
           docker save "millrace:$version" | gzip >"deploy/target/release/millrace-image-$version-$ARCHITECTURE.tar.gz"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.architecture }}
           path: deploy/target/release/millrace*
@@ -74,7 +74,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
       - name: Collect the files
         run: |
           mv amd64/* .
