@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the documentation as a site into docs/site/dist; needs Node 18 or newer. To read it: docs/site/build.sh --open PORT
+# Builds the documentation as a site into docs/site/dist; needs Node.js 26 or newer. To read it: docs/site/build.sh --open PORT
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 # npm writes this file last.
