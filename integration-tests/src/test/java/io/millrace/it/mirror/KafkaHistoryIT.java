@@ -218,8 +218,15 @@ final class KafkaHistoryIT {
     }
 
     private static String kafkajs(KafkaClients cluster, String topic, int records) {
-        return Migration.finish(migration.startProgram(List.of(
-                "node", "clients/kafka/kafkajs_digest.js", cluster.bootstrap, topic, Integer.toString(records))));
+        // kafkajs sets a negative timeout. Node's warning has the process ID, so no two outputs would be equal.
+        List<String> command = List.of(
+                "node",
+                "--disable-warning=TimeoutNegativeWarning",
+                "clients/kafka/kafkajs_digest.js",
+                cluster.bootstrap,
+                topic,
+                Integer.toString(records));
+        return Migration.finish(migration.startProgram(command));
     }
 
     private static List<String> offsets(KafkaClients cluster, int time) {
