@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.utils.Exit;
+import org.apache.kafka.common.utils.internals.Exit;
 
 /**
  * Runs a script of Kafka's command-line tools against a cluster, all in one JVM, and prints what each tool prints. The
@@ -34,7 +34,7 @@ import org.apache.kafka.common.utils.Exit;
 public final class Tools {
     private static final Map<String, String> CLASSES = Map.ofEntries(
             Map.entry("kafka-topics", "org.apache.kafka.tools.TopicCommand"),
-            Map.entry("kafka-configs", "kafka.admin.ConfigCommand"),
+            Map.entry("kafka-configs", "org.apache.kafka.tools.ConfigCommand"),
             Map.entry("kafka-get-offsets", "org.apache.kafka.tools.GetOffsetShell"),
             Map.entry("kafka-consumer-groups", "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand"),
             Map.entry("kafka-groups", "org.apache.kafka.tools.GroupsCommand"),

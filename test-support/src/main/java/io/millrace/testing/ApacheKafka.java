@@ -27,6 +27,7 @@ public final class ApacheKafka implements AutoCloseable {
     /** The options of a JVM that starts quickly and needs little memory. */
     public static final List<String> SMALL_JVM = List.of("-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
 
+    private static final String BROKER_PROJECT = "kafka-broker";
     private static final String HOST = "127.0.0.1";
     private static final Duration DEADLINE = Duration.ofMinutes(3);
     private static final Duration POLL = Duration.ofMillis(100);
@@ -126,13 +127,17 @@ public final class ApacheKafka implements AutoCloseable {
         return new Builder(directory);
     }
 
-    /** Returns the command that runs a class of Kafka's jars, or a source file that uses them, in a small JVM. */
+    /** Returns the command that runs one of Kafka's tools, or a source file that uses them, in a small JVM. */
     public static List<String> command(String mainClass, String... arguments) {
         return command(SMALL_JVM, mainClass, arguments);
     }
 
     public static List<String> command(List<String> jvmOptions, String mainClass, String... arguments) {
-        Path lib = Checkout.librariesOf("kafka");
+        return java("kafka", jvmOptions, mainClass, arguments);
+    }
+
+    private static List<String> java(String project, List<String> jvmOptions, String mainClass, String... arguments) {
+        Path lib = Checkout.librariesOf(project);
         List<String> command = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
         command.addAll(jvmOptions);
         command.addAll(List.of("-cp", lib + "/*", mainClass));
@@ -214,7 +219,9 @@ public final class ApacheKafka implements AutoCloseable {
     private void format(int node) {
         writeSettings(node);
         String config = file(node, ".properties").toString();
-        Process tool = run(node, command("kafka.tools.StorageTool", "format", "-t", clusterId, "-c", config));
+        List<String> format =
+                java(BROKER_PROJECT, SMALL_JVM, "kafka.tools.StorageTool", "format", "-t", clusterId, "-c", config);
+        Process tool = run(node, format);
         awaitEnd(node, tool);
         if (tool.exitValue() != 0) {
             throw failure(node, "could not be formatted");
@@ -246,7 +253,8 @@ public final class ApacheKafka implements AutoCloseable {
     }
 
     private void launch(int node) {
-        run(node, command(options.jvm, "kafka.Kafka", file(node, ".properties").toString()));
+        String config = file(node, ".properties").toString();
+        run(node, java(BROKER_PROJECT, options.jvm, "kafka.Kafka", config));
     }
 
     private Process run(int node, List<String> command) {

@@ -97,7 +97,7 @@ final class QuotaRatesIT {
     @Test
     void kafkasToolsSetAQuotaAndReportTheirThrottleTime() throws Exception {
         Tenant tenant = tenants.create("tools", 3);
-        String user = "kafka.admin.ConfigCommand --entity-type users --entity-name tools ";
+        String user = "org.apache.kafka.tools.ConfigCommand --entity-type users --entity-name tools ";
         assertThat(kafkaTool(tenant, user + "--alter --add-config producer_byte_rate=" + LIMIT))
                 .contains("Completed updating config for user tools.");
         assertThat(kafkaTool(tenant, user + "--describe"))
