@@ -443,6 +443,16 @@ final class FollowerAppender extends LogAppenderBase {
                 && next == getRaftLog().getStartIndex();
     }
 
+    /**
+     * Ratis assumes a checkpoint at index 0 until the follower reports one. If the leader has purged only that entry, it
+     * would send entry 1 without the previous term, which a follower without a checkpoint rejects forever.
+     */
+    @Override
+    public boolean shouldInstallSnapshot(boolean hasSnapshot) {
+        return super.shouldInstallSnapshot(hasSnapshot)
+                || (getFollower().getNextIndex() == 1 && getRaftLog().getStartIndex() == 1 && getPrevious(1) == null);
+    }
+
     @Override
     public @Nullable TermIndex getPrevious(long nextIndex) {
         TermIndex previous = super.getPrevious(nextIndex);

@@ -191,7 +191,7 @@ final class RaftGroupAdmin {
     }
 
     /**
-     * Handles a timeout of Ratis before the deadline. Ratis 3.3.0 does not stop the timer of a successful transfer.
+     * Handles a timeout of Ratis before the deadline. Ratis 3.3.1 does not stop the timer of a successful transfer.
      * When the timer fires, it ends any transfer in progress. That transfer may be about to succeed, else it is
      * retried.
      */
@@ -224,7 +224,7 @@ final class RaftGroupAdmin {
     }
 
     /**
-     * Returns whether a failed transfer still blocks the leader. Ratis 3.3.0 rejects proposals during a transfer and
+     * Returns whether a failed transfer still blocks the leader. Ratis 3.3.1 rejects proposals during a transfer and
      * ends the transfer at its timeout, but not if it could not notify the target. A timeout is harmless, and so is a
      * transfer that was rejected at the start.
      */

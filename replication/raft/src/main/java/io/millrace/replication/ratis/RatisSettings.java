@@ -11,7 +11,7 @@ import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
-/** Every setting of Ratis 3.3.0 that differs from its default, with its reason. No other class sets any. */
+/** Every setting of Ratis 3.3.1 that differs from its default, with its reason. No other class sets any. */
 final class RatisSettings {
     /** The maximum size of an entry's body. Bodies are headers, without their payload. */
     static final int MAX_BODY_BYTES = 128 << 10;

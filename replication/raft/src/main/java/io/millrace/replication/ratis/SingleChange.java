@@ -10,7 +10,7 @@ import java.util.Map;
  * Changes the members of a shard one at a time. Pure. A majority of the members before a change and a majority after it
  * then have a common member, even if the change was interrupted.
  *
- * <p>A joint configuration alone does not ensure this. A new leader of Ratis 3.3.0 begins its term with the newer part
+ * <p>A joint configuration alone does not ensure this. A new leader of Ratis 3.3.1 begins its term with the newer part
  * of the last configuration in its log, even if no majority has the joint configuration.
  */
 final class SingleChange {

@@ -66,6 +66,31 @@ class UnwritableTermTest {
         }
     }
 
+    @Test
+    void aReplicaThatCannotStoreItsMembersClosesAndCanBeReopened(@TempDir Path directory) throws Exception {
+        try (TestRaftGroup cluster = new TestRaftGroup(directory, 3)) {
+            TestRaftGroup.Node first = cluster.awaitLeader();
+            cluster.propose(first, "a", 100).get(20, TimeUnit.SECONDS);
+            cluster.awaitEqual(List.of("a"));
+            TestRaftGroup.Node second = cluster.node(first.id % 3 + 1);
+            TestRaftGroup.Node third = cluster.node(second.id % 3 + 1);
+            Path obstacle = Files.createDirectory(raftFiles(third).resolve("raft-meta.conf.tmp"));
+
+            // Each term begins with a configuration entry.
+            first.host.transfer(0, second.voter, 10_000).get(20, TimeUnit.SECONDS);
+
+            await().atMost(Duration.ofSeconds(30))
+                    .untilAsserted(() ->
+                            assertThat(third.host.quarantined().get(0)).isInstanceOf(ClosedByRaftException.class));
+            cluster.stop(third.id);
+            Files.delete(obstacle);
+            cluster.start(third.id);
+            cluster.propose(cluster.awaitLeader(), "b", 100).get(20, TimeUnit.SECONDS);
+            cluster.awaitEqual(List.of("a", "b"));
+            assertThat(cluster.failStops).isEmpty();
+        }
+    }
+
     /** Renames each new term file before its writer does, as a second writer in Ratis would. */
     private static void renameTermFilesUntil(Future<?> end, Path current) {
         File temporary = current.resolve("raft-meta.tmp").toFile();

@@ -20,24 +20,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file in which Ratis keeps the last configuration entry that it has applied. It has no checksum, and if Ratis cannot
- * parse it, the replica starts with other members than it had. So it is checked, and restored from the log, before Ratis
- * reads it. Used by one thread, while the group is closed.
+ * The file in which Ratis keeps the last configuration entry that it has applied. It has no checksum, so after damage
+ * the replica would not start, or start with other members than it had. So it is checked, and restored from the log,
+ * before Ratis reads it. Used by one thread, while the group is closed.
  *
  * @param current the directory of the segment files
  */
 public record ConfigurationFile(Path current) {
     static final String NAME = "raft-meta.conf";
 
+    /** The members with which a group was started. Ratis keeps them until it applies a configuration. */
+    static final String FIRST_MEMBERS = "raft-meta.bootstrap";
+
     private static final Logger log = LoggerFactory.getLogger(ConfigurationFile.class);
 
     /**
-     * Restores the file if it is damaged.
+     * Restores the file if it is damaged. Also deletes {@link #FIRST_MEMBERS}, because the caller decides them at each
+     * start. Ratis would prefer that file to no members, and would not start if it is damaged or names other ones.
      *
      * @param isStandalone whether the members are known without the file
      * @throws StorageException CORRUPT if the file is damaged, and the log has no configuration
      */
     public void repair(long appliedIndex, boolean isStandalone) throws IOException {
+        Files.deleteIfExists(current.resolve(FIRST_MEMBERS));
         Path file = current.resolve(NAME);
         if (!Files.exists(file) || isIntact(Files.readAllBytes(file), appliedIndex)) {
             return;

@@ -164,7 +164,7 @@ public final class RaftDirectory implements RaftFiles {
     }
 
     /**
-     * Returns whether Ratis could not rename a new term file because another of its threads had done so. In Ratis 3.3.0
+     * Returns whether Ratis could not rename a new term file because another of its threads had done so. In Ratis 3.3.1
      * a replica's own election and the request of a peer use the same temporary file without a common lock.
      */
     public static boolean isConcurrentTermWrite(Throwable failure) {

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A segment file of Ratis' log, read completely from disk. Format (SegmentedRaftLogFormat and
- * SegmentedRaftLogOutputStream of Ratis 3.3.0): the eight bytes {@code RaftLog1}, then per entry its length as a
+ * SegmentedRaftLogOutputStream of Ratis 3.3.1): the eight bytes {@code RaftLog1}, then per entry its length as a
  * varint, the protobuf, and a CRC-32C of both, big-endian; then zeros, preallocated. A closed segment is named
  * {@code log_first-last}, the open one {@code log_inprogress_first}.
  *

@@ -225,6 +225,13 @@ class RaftLogRecoveryTest {
     }
 
     @Test
+    void startsAfterAFullDiskHasLeftTheFirstMembersEmpty() throws Exception {
+        Files.delete(segments.resolve(ConfigurationFile.NAME));
+        Files.createFile(segments.resolve(ConfigurationFile.FIRST_MEMBERS));
+        assertRestartsWith(2 * ENTRIES);
+    }
+
+    @Test
     void doesNotReadWhatIsApplied() throws Exception {
         int position = read(closed).entries().get(2).position();
         overwrite(closed, position + 9, (byte) 0xff);
