@@ -36,10 +36,10 @@ usage() {
     exit 2
 }
 
-# The modules that brokers and commands use. jdeps does not detect two of them, which are loaded by name: jdk.crypto.ec
-# for TLS with EC keys, and jdk.zipfs. jdk.jcmd and jdk.management.agent are for the diagnosis of a running broker.
+# The modules that brokers and commands use. jdeps does not detect jdk.zipfs, which is loaded by name.
+# jdk.jcmd and jdk.management.agent are for the diagnosis of a running broker.
 # Kafka's client needs java.security.jgss for every SASL mechanism, and the HTTP client for S3 needs jdk.net.
-MODULES=java.base,java.logging,java.management,java.naming,java.sql,java.xml,jdk.crypto.ec,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management
+MODULES=java.base,java.logging,java.management,java.naming,java.sql,java.xml,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management
 MODULES+=,java.security.jgss,jdk.management.agent,jdk.net,jdk.unsupported,jdk.zipfs
 CYCLONEDX=2.9.3
 
@@ -158,8 +158,9 @@ native_libraries() {
 }
 
 runtime() {
-    "$jdk/bin/jlink" --module-path "$jdk/jmods" --add-modules "$MODULES" --output "$stage/runtime" \
-        --strip-debug --no-header-files --no-man-pages --compress=2
+    # jlink takes the modules from the JDK's jmods directory, or from its run-time image if it has none.
+    "$jdk/bin/jlink" --add-modules "$MODULES" --output "$stage/runtime" \
+        --strip-debug --no-header-files --no-man-pages --compress=zip-6
     # Create the class data sharing archive (CDS) of the JDK, which makes every start faster.
     "$stage/runtime/bin/java" -Xshare:dump >/dev/null
 }

@@ -8,4 +8,4 @@
 -keep class ** { *; }
 # pom.xml adds the attributes that reflection needs, for the libraries that use it.
 -keepattributes Record,PermittedSubclasses,NestHost,NestMembers
--libraryjars <java.home>/jmods/java.base.jmod(!**.jar;!module-info.class)
+-libraryjars target/jdk/java.base(!module-info.class)

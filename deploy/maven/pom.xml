@@ -483,6 +483,14 @@
             </goals>
             <configuration>
               <target>
+                <!-- ProGuard needs the JDK's classes as files. Not every JDK has a jmods directory, but each has this image. -->
+                <delete dir="${project.build.directory}/jdk"/>
+                <exec executable="${java.home}/bin/jimage" failonerror="true">
+                  <arg value="extract"/>
+                  <arg value="--dir=${project.build.directory}/jdk"/>
+                  <arg value="--include=regex:/(java[.](base|logging|management|naming)|jdk[.](jfr|unsupported))/.*[.]class"/>
+                  <arg value="${java.home}/lib/modules"/>
+                </exec>
                 <!-- Nothing that the client uses reads the annotations or the generic types of these classes. -->
                 <java classname="proguard.ProGuard" classpathref="maven.plugin.classpath" fork="true" failonerror="true">
                   <jvmarg value="-Xmx1500m"/>

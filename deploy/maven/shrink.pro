@@ -6,12 +6,13 @@
 -dontnote
 # Optional parts of gRPC, Netty and Guava refer to libraries that are not there.
 -dontwarn
--libraryjars <java.home>/jmods/java.base.jmod(!**.jar;!module-info.class)
--libraryjars <java.home>/jmods/java.logging.jmod(!**.jar;!module-info.class)
--libraryjars <java.home>/jmods/java.management.jmod(!**.jar;!module-info.class)
--libraryjars <java.home>/jmods/java.naming.jmod(!**.jar;!module-info.class)
--libraryjars <java.home>/jmods/jdk.jfr.jmod(!**.jar;!module-info.class)
--libraryjars <java.home>/jmods/jdk.unsupported.jmod(!**.jar;!module-info.class)
+# pom.xml extracts these modules.
+-libraryjars target/jdk/java.base(!module-info.class)
+-libraryjars target/jdk/java.logging(!module-info.class)
+-libraryjars target/jdk/java.management(!module-info.class)
+-libraryjars target/jdk/java.naming(!module-info.class)
+-libraryjars target/jdk/jdk.jfr(!module-info.class)
+-libraryjars target/jdk/jdk.unsupported(!module-info.class)
 
 -keepattributes *Annotation*,Signature,InnerClasses,EnclosingMethod,Exceptions,MethodParameters,Record,PermittedSubclasses,NestHost,NestMembers,SourceFile,LineNumberTable
 
