@@ -343,9 +343,19 @@ class LauncherTest {
     @Test
     void replacesTheBundledJavaOnlyOnRequest() throws Exception {
         script("other/bin/java", "echo other\n");
-        script("other/release", "JAVA_VERSION=\"21.0.1\"\n");
+        script("other/release", "JAVA_VERSION=\"25.0.1\"\n");
         assertThat(launch(Map.of("JAVA_HOME", "other"), "topic")).contains("io.millrace.cli.Main");
         assertThat(launch(Map.of("MILLRACE_JAVA_HOME", "other"), "topic")).containsExactly("other");
+    }
+
+    @Test
+    void refusesAnOlderJava() throws Exception {
+        script("other/bin/java", "echo other\n");
+        script("other/release", "JAVA_VERSION=\"21.0.1\"\n");
+        assertThat(launch(Map.of("MILLRACE_JAVA_HOME", "other"), "topic"))
+                .singleElement()
+                .asString()
+                .contains("Java 25 or newer is required", "is 21");
     }
 
     @ParameterizedTest
