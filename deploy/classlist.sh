@@ -35,6 +35,7 @@ done
 kill $cluster
 wait $cluster || true
 
-# The numbers of the classes differ between processes. The lines that start with @ describe lambdas, and come last.
-sed -e '/^#/d' -e 's/ id: .*//' -e 's/ *$//' "$work"/*.list | LC_ALL=C sort -u >"$work/all"
+# The numbers of the classes differ between processes, and the constant pool indexes of the @cp lines between builds.
+# The other lines that start with @ describe lambdas, and come last.
+sed -e '/^#/d' -e '/^@cp /d' -e 's/ id: .*//' -e 's/ *$//' "$work"/*.list | LC_ALL=C sort -u >"$work/all"
 { grep -v '^@' "$work/all" && grep '^@' "$work/all"; } >"$deploy/millrace.classlist"
