@@ -113,7 +113,7 @@ public final class FailureReport implements BeforeAllCallback, AfterEachCallback
                 return FileVisitResult.CONTINUE;
             }
 
-            /** A broker that is still running may delete files during the walk. */
+            // A broker that is still running may delete files during the walk.
             @Override
             public FileVisitResult visitFileFailed(Path file, IOException e) {
                 return FileVisitResult.CONTINUE;
