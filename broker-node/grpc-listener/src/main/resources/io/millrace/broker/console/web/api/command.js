@@ -13,8 +13,9 @@ export function quote(word) {
   const text = String(word);
   if (/^[\w%+=:,./@-]+$/.test(text)) return text;
   // A terminal acts on pasted control characters even inside quotes.
-  const escaped = legible(text.replaceAll("'", "'\\''"), (escape) => `'$'${escape}''`);
-  return `'${escaped.replaceAll('\t', "'$'\\t''").replaceAll('\r', "'$'\\r''")}'`;
+  const unquoted = (/** @type {string} */ escape) => `'$'${escape}''`;
+  const escaped = legible(text.replaceAll("'", "'\\''"), unquoted);
+  return `'${escaped.replace(/[\t\r]/g, (char) => unquoted(char === '\t' ? '\\t' : '\\r'))}'`;
 }
 
 /**
