@@ -1,7 +1,7 @@
 // Policies, the message that blocks a queue, and the steps of dead-letters.js.
 
 import { DEAD_LETTERS } from './dead-letters.js';
-import { act, base64, buttonIn, call, go, inspect, inspectAll, onPage, row, withBrowser } from './support.js';
+import { act, base64, buttonIn, call, fill, go, inspect, inspectAll, onPage, row, withBrowser } from './support.js';
 
 const PAGES = { policies: '#/policies', 'effective-values': '#/queue/jobs/settings' };
 
@@ -18,12 +18,33 @@ async function setPolicy(page) {
   await go(page, PAGES.policies);
   await act(buttonIn(page, 'Set policy'), {
     fields: { Name: 'short', Pattern: '^jobs', Definition: '{"max-length": 2, "dead-letter-exchange": "amq.fanout"}' },
-    effect: /3 messages would be dead-lettered.*would be dropped, because .* amq.fanout has no binding/s,
+    effect: /3 messages would be dead-lettered.*would be dropped, because exchange amq.fanout then has no binding/s,
     command: `millrace policy set short '^jobs' '{"max-length": 2, "dead-letter-exchange": "amq.fanout"}' --apply-to queues`,
     picture: 'set-policy',
   });
   await inspectAll(page, PAGES);
   await row(page, 'max-length').getByText('Policy short').waitFor();
+}
+
+/** More messages in a queue that the preview has named are no new effect, but those of another queue are. */
+async function changedPolicyEffect(page) {
+  const fillQueue = async (name) => {
+    await call('Exchange.DeclareAmqpQueue', { queue: { name, durable: true } });
+    for (const body of 'ab') await call('Exchange.PublishMessage', { message: { routingKey: name, body: base64(body) } });
+  };
+  await fillQueue('logs-1');
+  await go(page, PAGES.policies);
+  await buttonIn(page, 'Set policy').click();
+  const dialog = page.getByRole('dialog');
+  await fill(dialog, { Name: 'logs', Pattern: '^logs', Definition: '{"max-length": 1}' });
+  await dialog.locator('[aria-busy="false"] .effect', { hasText: '1 message would be dropped' }).waitFor();
+  await fillQueue('logs-2');
+  await buttonIn(dialog, 'Save').click();
+  await dialog.getByText('Nothing was changed').waitFor();
+  await fillQueue('logs-2');
+  await buttonIn(dialog, 'Save').click();
+  await page.getByText('Saved policy logs.').waitFor();
+  await call('Policy.DeletePolicy', { name: 'logs' });
 }
 
 async function deletePolicy(page) {
@@ -38,6 +59,6 @@ async function deletePolicy(page) {
 }
 
 await withBrowser(async (browser) => {
-  await onPage(browser, 'desktop', ...DEAD_LETTERS, blockedQueue, setPolicy);
+  await onPage(browser, 'desktop', ...DEAD_LETTERS, blockedQueue, changedPolicyEffect, setPolicy);
   await onPage(browser, 'phone', deletePolicy);
 });

@@ -1,6 +1,7 @@
 // Checks that the pages of topics, groups and records show what the broker has, and that actions do what they show.
 
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { act, base64, buttonIn, call, column, fill, go, inspect, row, until } from './support.js';
 
@@ -30,6 +31,10 @@ async function pureFunctions(page) {
   for (const [typed, original, sent] of [['a\nb\n', 'a\r\nb\n', 'a\r\nb\n'], ['a\nc', 'a\r\nb', 'a\r\nc'], ['a\nc', 'a\nb', 'a\nc']]) {
     assert.equal(await run('api/typed', 'withLineEnds', typed, original), sent);
   }
+  for (const word of ['a\tb $HOME', 'a\r\n$HOME', "it's\u0001$&"]) {
+    assert.equal(execFileSync('bash', ['-c', `printf %s ${await run('api/command', 'quote', word)}`], { encoding: 'utf8' }), word);
+  }
+  assert.equal(await run('api/topics', 'valueText', { effectiveConfig: { 'local.retention.millis': '0' } }, 'local.retention.millis'), '0');
   assert.equal(await run('api/bytes', 'preview', base64('a  b\r\nc')), 'a  b↵c');
   assert.match(await run('format', 'preciseTime', 0), /^19(69|70)-.*\.000$/);
 }
@@ -95,6 +100,19 @@ async function storedBytes(page) {
   const [copy, first] = await downloaded(page);
   assert.deepEqual([copy.partition, copy.key, copy.value, copy.headers], [3, 'a  b', 'one\r\nthree', first.headers]);
 
+  await publish('letters', ['a\r\nb', ''].map((key) => ({ partition: 2, key: base64(key), value: base64('x') })));
+  await go(page, '#/record/letters/2/0');
+  await buttonIn(page, 'Edit and publish again').click();
+  await page.getByLabel('Key', { exact: true }).press('Control+End');
+  await page.keyboard.type('c');
+  await page.locator('dialog pre', { hasText: base64('a\r\nbc') }).waitFor();
+  await fill(page, { Partition: '9' });
+  await page.getByText('Partition 9 does not exist.').waitFor();
+  await page.keyboard.press('Escape');
+  await go(page, '#/record/letters/2/1');
+  await page.getByRole('link', { name: 'partition 2, offset 1' }).waitFor();
+  await act(buttonIn(page, 'Edit and publish again'), { effect: 'partition 2', command: /^curl.*"key":""/ });
+
   const text = JSON.stringify({ type: 'record', name: 'Letter', fields: [{ name: 'pages', type: 'int' }] });
   await call('Schema.RegisterSchema', { subject: 'letters-value', schema: { type: 'AVRO', text } });
   await go(page, '#/topic/letters/records?text=pages');
@@ -111,11 +129,12 @@ async function previews(page) {
   const [topic, group] = ['ledger', 'audit'];
   await call('Admin.CreateTopic', { name: topic, partitions: 1 });
   await publish(topic, numbered(12, (index) => ({ key: base64(String(index)) })));
-  await call('Position.Claim', { group, memberId: base64('0123456789abcdef'), start: { offset: 3 }, parts: [{ topic }] });
   await go(page, `#/topic/${topic}`);
   await act(buttonIn(page, 'Trim'), {
     fields: { 'Delete records before': { option: 'Offset' }, Offset: '8' },
-    effect: 'up to 8 records from 1 partition. These groups lose unread records: audit.',
+    effect: /up to 8 records from 1 partition.$/,
+    meanwhile: () => call('Position.Claim', { group, memberId: base64('0123456789abcdef'), start: { offset: 3 }, parts: [{ topic }] }),
+    newEffect: 'up to 8 records from 1 partition. These groups lose unread records: audit.',
     command: 'millrace topic trim ledger --before offset:8',
     confirm: topic,
     picture: 'trim',
@@ -149,6 +168,13 @@ async function previews(page) {
     effect: 'Retention afterwards: 1 second. Permanently deletes up to 104 records now. These groups lose unread records: audit.',
     command: 'millrace topic alter ledger --set cleanup.policy=delete',
     picture: 'retention',
+  });
+  await act(buttonIn(page, 'Delete'), {
+    effect: /before you confirm.$/,
+    meanwhile: () => call('Queue.CreateQueue', { queue: 'postings', topic }),
+    newEffect: 'Its queues are deleted too: postings.',
+    command: 'millrace topic delete ledger',
+    confirm: topic,
   });
 }
 

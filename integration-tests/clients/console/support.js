@@ -123,8 +123,11 @@ export async function fill(scope, fields) {
   }
 }
 
-/** Opens an action, checks the effect and the command that it shows, and runs it with a second click. */
-export async function act(button, { fields = {}, effect, command, confirm, picture, staysOpen }) {
+/**
+ * Opens an action, checks the effect and the command that it shows, and runs it with a second click. `meanwhile` changes the effect
+ * to `newEffect` before that click, so that the action needs another one.
+ */
+export async function act(button, { fields = {}, effect, command, confirm, picture, staysOpen, meanwhile, newEffect }) {
   const dialog = button.page().getByRole('dialog');
   const submit = dialog.locator('.primary');
   await button.click();
@@ -136,6 +139,12 @@ export async function act(button, { fields = {}, effect, command, confirm, pictu
     await dialog.getByLabel('to confirm').fill(confirm);
   }
   if (picture) await inspect(button.page(), picture);
+  if (meanwhile) {
+    await meanwhile();
+    await submit.click();
+    await dialog.getByText('Nothing was changed').waitFor();
+    await dialog.locator('.effect', { hasText: newEffect }).waitFor();
+  }
   await submit.click();
   await (staysOpen ? submit : dialog).waitFor({ state: 'hidden' });
 }

@@ -7,7 +7,8 @@ import { fromState } from './plan.js';
 async function backupEffect() {
   const { state, error, newest } = await call('Backup.DescribeBackup', {});
   if (state !== 'ACTIVE') throw new Error(`The cluster cannot take a restore point now. ${error}`);
-  const effect = newest ? 'Uploads all changes since the last restore point, and takes a new one.' : 'Uploads all data, and takes the first restore point.';
+  const upload = newest ? 'Uploads the changes since the last restore point, and takes a new one.' : 'Uploads the data, and takes the first restore point.';
+  const effect = `${upload} New records of topics with backup=off are left out.`;
   return error ? `${effect} This may fail, because the backup reports a problem, which its page shows.` : effect;
 }
 

@@ -1,9 +1,10 @@
 // Interrupts clients.
-import { call } from '../api/client.js';
+import { call, required } from '../api/client.js';
 import { clientAddress, clientName, unackedOf } from '../api/clients.js';
 import { command } from '../api/command.js';
 import { session } from '../api/session.js';
 import { plural, some } from '../format.js';
+import { fromState } from './plan.js';
 
 /**
  * @param {string} id
@@ -30,20 +31,25 @@ export const disconnect = (id, client, held = 0) => ({
   },
 });
 
+/** @param {string} transactionalId */
+async function abortEffect(transactionalId) {
+  const { transaction, topics } = await call('Transaction.DescribeTransaction', { transactionalId });
+  const { state, partitions } = required(transaction);
+  if (state !== 'ONGOING') throw new Error('The transaction has ended, and can no longer be aborted.');
+  return (
+    `Discards the records, offsets and acks of the transaction that is open when you confirm, now in ${plural(partitions, 'partition')}` +
+    `${topics.length ? ` of ${some(topics.map(({ topic }) => topic))}` : ''}. Consumers that wait for it continue.`
+  );
+}
+
 /** @type {(transactionalId: string) => Action} */
 export const abortTransaction = (transactionalId) => ({
   label: 'Abort',
   title: `Abort the transaction of ${transactionalId}`,
   rights: [['write', 'transaction', transactionalId]],
   danger: true,
-  async plan() {
-    const { transaction, topics } = await call('Transaction.DescribeTransaction', { transactionalId });
-    return {
-      effect:
-        `Discards its records, offsets and acks in ${plural(transaction?.partitions, 'partition')}` +
-        `${topics.length ? ` of ${some(topics.map(({ topic }) => topic))}` : ''}. Consumers that wait for it continue.`,
-      command: command('transaction abort', [transactionalId]),
-      run: () => call('Transaction.AbortTransaction', { transactionalId }).then(() => 'Aborted the transaction.'),
-    };
-  },
+  plan: () => fromState(() => abortEffect(transactionalId), {
+    command: command('transaction abort', [transactionalId]),
+    run: () => call('Transaction.AbortTransaction', { transactionalId }).then(() => 'Aborted the transaction.'),
+  }),
 });

@@ -5,7 +5,7 @@ import { resolveDead } from '../api/queues.js';
 import { nextOffset, placeOf } from '../api/records.js';
 import { count, plural, some } from '../format.js';
 import { html, when } from '../view.js';
-import { impactView } from './plan.js';
+import { affectedByChange, impactView, previewed } from './plan.js';
 
 /** @typedef {{messages?: StoredRecord[], reason?: string, source?: string, onDone?: () => void}} Selection without conditions: all */
 /** @typedef {keyof typeof VERBS} Resolution */
@@ -51,8 +51,6 @@ export function resolveMessages(queue, action, { messages, reason, source, onDon
       const expected = await resolveDead({ ...request, dryRun: true });
       if (!expected.messages && expected.skipped) throw new Error(`Cannot ${verb.toLowerCase()} ${plural(expected.skipped, 'message')}. ${problemText(expected)}`);
       if (!expected.messages) throw new Error(`There is nothing to ${verb.toLowerCase()}.`);
-      const impact = isReturn ? await call('Policy.PlanChange', { returnLetters: { groups: expected.groups } }) : undefined;
-      const isRisky = !!impact && needsConsent(impact);
       const sources = some([...new Set(expected.groups.filter((group) => !group.problem).map((group) => group.source))]);
       const amount = plural(expected.messages, 'message');
       const effects = {
@@ -67,9 +65,9 @@ export function resolveMessages(queue, action, { messages, reason, source, onDon
         source,
         range: messages?.map(placeOf),
       };
-      return {
-        effect: [effects[action], when(!messages && !isForLetters, () => ' Messages between them that die before you confirm are included.'), skippedText(expected), when(impact, impactView)],
-        confirm: isRisky ? queue : undefined,
+      /** @type {Plan} */
+      const plan = {
+        effect: [effects[action], when(!messages && !isForLetters, () => ' Messages between them that die before you confirm are included.'), skippedText(expected)],
         command: action === 'DEAD_DISCARD_LETTERS' ? curl('Queue.ResolveDeadMessages', request) : command(COMMANDS[action], [queue], flags),
         async run(progress) {
           let resolved = 0;
@@ -84,6 +82,12 @@ export function resolveMessages(queue, action, { messages, reason, source, onDon
           return `${done} ${plural(total.messages, 'message')}.${skippedText(total)}`;
         },
       };
+      if (!isReturn) return plan;
+      return previewed(() => call('Policy.PlanChange', { returnLetters: { groups: expected.groups } }), affectedByChange, (impact) => ({
+        ...plan,
+        effect: [plan.effect, impactView(impact)],
+        confirm: needsConsent(impact) ? queue : undefined,
+      }));
     },
   };
 }

@@ -8,7 +8,7 @@ import { badge } from '../components/parts.js';
 import { table } from '../components/table.js';
 import { count, plural } from '../format.js';
 import { html, when } from '../view.js';
-import { dryRun } from './plan.js';
+import { dryRun, previewed } from './plan.js';
 
 /** @type {Action} */
 export const createExchange = {
@@ -167,6 +167,9 @@ const importReport = (verb, { exchanges, queues, bindings, topics, policies, cre
     }),
   )}`;
 
+/** @param {Api.ImportDefinitionsResponse} preview */
+const affectedByImport = ({ droppedMessages, skipped }) => [Number(droppedMessages) > 0, ...skipped.map(({ kind, name }) => `${kind} ${name}`)];
+
 /** @type {Action} */
 export const importDefinitions = {
   label: 'Import',
@@ -176,16 +179,19 @@ export const importDefinitions = {
     { name: 'json', label: 'Definitions file', type: 'file', required: true, hint: 'Exported from RabbitMQ or Millrace.' },
     ALL_NAMESPACES,
   ],
-  async plan({ json, all }) {
-    const preview = await call('Exchange.ImportDefinitions', { json, allNamespaces: !!all, dryRun: true });
-    if (preview.skipped.some(({ kind, failure }) => kind === 'vhost' && !failure))
-      throw new Error('The file has several virtual hosts, which would be merged. Select All namespaces.');
-    return {
-      effect: importReport('Imports', preview),
-      command: command('definitions import', ['definitions.json'], scopeFlags(all)),
-      run: async () => importReport('Imported', await call('Exchange.ImportDefinitions', { json, allNamespaces: !!all })),
-      keepOpen: true,
-    };
+  plan({ json, all }) {
+    const request = { json, allNamespaces: !!all };
+    return previewed(() => call('Exchange.ImportDefinitions', { ...request, dryRun: true }), affectedByImport, (preview) => {
+      if (preview.skipped.some(({ kind, failure }) => kind === 'vhost' && !failure))
+        throw new Error('The file has several virtual hosts, which would be merged. Select All namespaces.');
+      return {
+        effect: importReport('Imports', preview),
+        command: command('definitions import', ['definitions.json'], scopeFlags(all)),
+        hasWarnings: affectedByImport(preview).some(Boolean),
+        run: async () => importReport('Imported', await call('Exchange.ImportDefinitions', request)),
+        keepOpen: true,
+      };
+    });
   },
 };
 

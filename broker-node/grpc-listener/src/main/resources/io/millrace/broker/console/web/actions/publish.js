@@ -4,17 +4,20 @@ import { call, checked } from '../api/client.js';
 import { command, curl, quote } from '../api/command.js';
 import { parseFields } from '../api/fields.js';
 import { encodeJson, writingSchema } from '../api/schemas.js';
+import { describePartitions } from '../api/topics.js';
 import { headerLine, isEditable, parseHeaders, withLineEnds } from '../api/typed.js';
 import { bytes, some } from '../format.js';
 import { link } from '../router.js';
 import { html } from '../view.js';
+import { previewed } from './plan.js';
 
 /** @type {(topic: string, record: Api.PublishRecord) => string} */
 function produceCommand(topic, record) {
   const [key, value] = [toText(record.key), toText(record.value)];
   const separator = [':', '|', '='].find((char) => !key?.includes(char));
   const isTombstone = record.value === undefined;
-  if (!(isTombstone ? key : value) || key === undefined || !separator || /[\r\n]/.test(key + value) || !record.headers.every(isEditable)) {
+  const hasPlainKey = key !== undefined && record.key !== '';
+  if (!(isTombstone ? key : value) || !hasPlainKey || !separator || /[\r\n]/.test(key + value) || !record.headers.every(isEditable)) {
     return curl('Produce.Publish', { topic, records: [record] });
   }
   const header = record.headers.map(headerLine);
@@ -48,7 +51,7 @@ export function publishRecord(topic, original) {
     submit: 'Publish',
     rights: [['write', 'topic', topic]],
     fields: [
-      { name: 'key', label: 'Key', value: key, half: true, when: () => key !== undefined },
+      { name: 'key', label: 'Key', type: /[\r\n]/.test(key ?? '') ? 'textarea' : undefined, value: key, half: true, when: () => key !== undefined },
       { name: 'partition', label: 'Partition', type: 'number', placeholder: original ? 'the same, or by a new key' : 'by key', half: true },
       { name: 'value', label: 'Value', type: 'textarea', rows: 5, value, when: ({ tombstone }) => !tombstone && value !== undefined },
       { name: 'plain', label: 'Without the schema', type: 'checkbox', hint: 'Stores the text as it is.', when: () => hasSchema },
@@ -69,10 +72,12 @@ export function publishRecord(topic, original) {
     ],
     async plan(values) {
       if (!original && !values.key && !values.value && !values.headers) return undefined;
+      if (values.partition) await describePartitions(topic, values.partition, 1);
       const text = withLineEnds(values.value, value ?? '');
-      const keepsKey = values.key === (key ?? '');
+      const keyText = withLineEnds(values.key, key ?? '');
+      const keepsKey = keyText === (key ?? '');
       const keepsValue = original?.value !== undefined && text === (value ?? '');
-      const newKey = keepsKey ? { stored: original?.key } : await encode('key', values.key, !!values.plain);
+      const newKey = keepsKey ? { stored: original?.key } : await encode('key', keyText, !!values.plain);
       const newValue =
         keepsValue || values.tombstone ? { stored: original?.value } : await encode('value', text, !!values.plain, original?.decodedValue);
       const partition = values.partition ? Number(values.partition) : keepsKey ? original?.partition : undefined;
@@ -122,22 +127,21 @@ export const publishMessage = (exchange, queue) => ({
       placeholder: '{"content_type": "application/json", "headers": {"region": "eu"}}',
     },
   ],
-  async plan(values) {
+  plan(values) {
     const message = { exchange, routingKey: queue ?? values.key, properties: parseFields(values.properties, 'Properties') };
     const body = toBase64(values.body);
-    const { routed, queues } = await call('Exchange.TestRoute', { message });
     const line = command('exchange publish', [exchange], {
       key: message.routingKey,
       body: values.body,
       properties: values.properties.trim(),
     });
-    return {
+    return previewed(() => call('Exchange.TestRoute', { message }), ({ routed, queues }) => [routed, ...queues], ({ routed, queues }) => ({
       effect: routed
         ? `Routes 1 message of ${bytes(byteLength(body))} to ${some(queues) || 'queues that you may not see'}.`
         : 'No queue would receive this message.',
       command: values.body ? line : `${line} < /dev/null`,
       run: async () =>
         (await call('Exchange.PublishMessage', { message: { ...message, body } })).routed ? 'Published.' : 'No queue received the message.',
-    };
+    }));
   },
 });

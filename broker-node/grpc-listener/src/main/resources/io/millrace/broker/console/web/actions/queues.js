@@ -1,6 +1,6 @@
 // Changes of queues.
 import { preview, toBase64, toText } from '../api/bytes.js';
-import { call, required } from '../api/client.js';
+import { call, checked, required } from '../api/client.js';
 import { command, curl } from '../api/command.js';
 import { parseFields } from '../api/fields.js';
 import { describeQueue } from '../api/queues.js';
@@ -178,7 +178,7 @@ export const rewindQueue = (queue) => ({
       effect: `Delivers up to ${plural(
         sum(partitions, ({ from, to, skipped }) => Number(to) - Number(from) - Number(skipped)),
         'completed message',
-      )} again.`,
+      )} again, and any that are completed before you confirm.`,
       command: command('queue rewind', [queue], { to: argument, partition: values.partition }),
       run: () => call('Queue.RewindQueue', request).then(() => `Rewound ${queue}.`),
     };
@@ -204,26 +204,36 @@ export const deleteQueue = ({ name: queue, nativeQueue, topic }) => ({
   },
 });
 
-/** @type {(queue: string, key: string) => Promise<{isParked: boolean, isPaused: boolean}>} */
+/**
+ * The first partition reports the parked keys.
+ * @type {(queue: string, key: string) => Promise<{isParked: boolean, isPaused: boolean}>}
+ */
 async function keyState(name, key) {
-  const { queue, parked } = await call('Queue.DescribeQueue', { queue: name, maxPartitions: 1 });
+  const { queue, parked, partitions } = await call('Queue.DescribeQueue', { queue: name, maxPartitions: 1 });
+  checked(partitions);
   return { isParked: parked.some((one) => one.key === key), isPaused: !!required(queue?.settings).paused };
 }
 
+/**
+ * The quotes show spaces at the ends of a key.
+ * @param {string} key
+ */
+const keyName = (key) => `“${preview(key).replaceAll(' ', '\u00a0')}”`;
+
 /** @type {(queue: string, key: string) => Promise<string>} */
 async function parkEffect(queue, key) {
-  const { isParked, isPaused } = await keyState(queue, toBase64(key));
-  if (isParked) return `The key ${key} is already parked, and keeps its reason.`;
-  return `Holds back the messages with the key ${key} until you unpark it, except one that a worker has now. ${isPaused ? 'The queue is paused.' : 'Other keys continue.'}`;
+  const { isParked, isPaused } = await keyState(queue, key);
+  if (isParked) return `The key ${keyName(key)} is already parked, and keeps its reason.`;
+  return `Holds back the messages with the key ${keyName(key)} until you unpark it, except one that a worker has now. ${isPaused ? 'The queue is paused.' : 'Other keys continue.'}`;
 }
 
 /** @type {(queue: string, key: string) => Promise<string>} */
 async function unparkEffect(queue, key) {
   const { isParked, isPaused } = await keyState(queue, key);
-  if (!isParked) return `The key ${preview(key)} is no longer parked.`;
+  if (!isParked) return `The key ${keyName(key)} is no longer parked.`;
   return isPaused
-    ? `Unparks the key ${preview(key)}. Its messages wait until you resume the queue.`
-    : `Resumes the delivery of messages with the key ${preview(key)}.`;
+    ? `Unparks the key ${keyName(key)}. Its messages wait until you resume the queue.`
+    : `Resumes the delivery of messages with the key ${keyName(key)}.`;
 }
 
 /** @type {(queue: string) => Action} */
@@ -234,9 +244,9 @@ export const parkKey = (queue) => ({
     { name: 'key', label: 'Key', required: true },
     { name: 'reason', label: 'Reason' },
   ],
-  plan: ({ key, reason }) => fromState(() => parkEffect(queue, key), {
+  plan: ({ key, reason }) => fromState(() => parkEffect(queue, toBase64(key)), {
     command: command('queue park', [queue], { key, reason }),
-    run: () => call('Queue.ParkKey', { queue, key: toBase64(key), reason }).then(({ changed }) => (changed ? `Parked ${key}.` : `${key} was already parked.`)),
+    run: () => call('Queue.ParkKey', { queue, key: toBase64(key), reason }).then(({ changed }) => (changed ? 'Parked the key.' : 'The key was already parked.')),
   }),
 });
 
@@ -246,6 +256,6 @@ export const unparkKey = (queue, key) => ({
   rights: [['alter', 'queue', queue]],
   plan: () => fromState(() => unparkEffect(queue, key), {
     command: toText(key) ? command('queue unpark', [queue], { key: toText(key) }) : curl('Queue.UnparkKey', { queue, key }),
-    run: () => call('Queue.UnparkKey', { queue, key }).then(({ changed }) => (changed ? `Unparked ${preview(key)}.` : `${preview(key)} was not parked.`)),
+    run: () => call('Queue.UnparkKey', { queue, key }).then(({ changed }) => (changed ? 'Unparked the key.' : 'The key was not parked.')),
   }),
 });

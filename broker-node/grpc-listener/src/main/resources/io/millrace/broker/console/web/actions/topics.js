@@ -4,6 +4,7 @@ import { command } from '../api/command.js';
 import { requireRight } from '../api/session.js';
 import { TOPIC_SETTINGS, describeTopic, inactiveValue, retention, settingText, valueText } from '../api/topics.js';
 import { periodInput, plural, sizeInput, some } from '../format.js';
+import { previewed } from './plan.js';
 import { positionFields, positionOf } from './position.js';
 
 /** @type {Action} */
@@ -55,6 +56,17 @@ const readersText = ({ groups, queues, hasUnnamed }) =>
   (hasUnnamed ? ' Groups or queues that cannot be named here may lose records.' : '');
 
 /** @param {Api.PlanDeletionResponse} plan */
+const affectedByDeletion = ({ records, compactedRecords, groups, queues, hasUnnamed }) => [
+  Number(records) + Number(compactedRecords) > 0 && 'records',
+  hasUnnamed && 'unnamed readers',
+  ...groups.map((name) => `group ${name}`),
+  ...queues.map((name) => `queue ${name}`),
+];
+
+/** @type {(request: Api.Request<'Admin.PlanDeletion'>, planOf: (shown: Api.PlanDeletionResponse) => Plan) => Promise<Plan>} */
+const deletion = (request, planOf) => previewed(() => call('Admin.PlanDeletion', request), affectedByDeletion, planOf);
+
+/** @param {Api.PlanDeletionResponse} plan */
 function expiryText(plan) {
   const effects = [
     Number(plan.records) && `Permanently deletes up to ${plural(plan.records, 'record')} now.${readersText(plan)}`,
@@ -92,14 +104,16 @@ export const editSetting = (topic, key) => ({
     const { name } = topic;
     const request = reset ? { name, reset: [key] } : { name, set: { [key]: settingValue(value) } };
     const after = required((await call('Admin.AlterTopicConfig', { ...request, validateOnly: true })).topic);
-    const expiry = this.danger && expiryText(await call('Admin.PlanDeletion', { alter: request }));
-    return {
-      effect:
-        `Changes ${key} from ${valueText(topic, key)} to ${valueText(after, key)}.` +
-        (expiry ? ` Retention afterwards: ${retention(after)}. ${expiry}` : ''),
+    const change = `Changes ${key} from ${valueText(topic, key)} to ${valueText(after, key)}.`;
+    const plan = {
       command: command('topic alter', [name], reset ? { reset: key } : { set: `${key}=${settingValue(value)}` }),
       run: () => call('Admin.AlterTopicConfig', request).then(() => `Changed ${key}.`),
     };
+    if (!this.danger) return { ...plan, effect: change };
+    return deletion({ alter: request }, (shown) => ({
+      ...plan,
+      effect: `${change} Retention afterwards: ${retention(after)}. ${expiryText(shown)}`,
+    }));
   },
 });
 
@@ -143,12 +157,11 @@ export const trimTopic = ({ name, partitionCount }) => ({
       (await call('Fetch.ListOffsets', { queries: numbers.map((partition) => ({ topic: name, partition, point })) })).answers,
     );
     const partitions = answers.map(({ offset }, index) => ({ partition: numbers[index], logStart: offset }));
-    const plan = await call('Admin.PlanDeletion', { trim: { name, partitions } });
-    return {
+    return deletion({ trim: { name, partitions } }, (plan) => ({
       effect: `Permanently deletes up to ${plural(plan.records, 'record')} from ${plural(numbers.length, 'partition')}.${readersText(plan)}`,
       command: command('topic trim', [name], { before: argument, partitions: values.partition }),
       run: () => call('Admin.TrimTopic', { name, partitions }).then(() => `Trimmed ${name}.`),
-    };
+    }));
   },
 });
 
@@ -160,18 +173,17 @@ export const deleteTopic = (name) => ({
   danger: true,
   confirm: name,
   async plan() {
-    const [{ partitionCount }, { records, queues, hasUnnamed }] = await Promise.all([
-      describeTopic({ name, withoutBounds: true, maxPartitions: 1 }),
-      call('Admin.PlanDeletion', { delete: { name } }),
-    ]);
-    const deleted = [some(queues), hasUnnamed && 'those that you may not see'].filter(Boolean).join(', and ');
-    return {
-      effect:
-        `Permanently deletes up to ${plural(records, 'record')} in ${plural(partitionCount, 'partition')}.` +
-        (deleted ? ` Its queues are deleted too: ${deleted}.` : ''),
-      command: command('topic delete', [name]),
-      run: () => call('Admin.DeleteTopic', { name }).then(() => `Deleted topic ${name}.`),
-      next: ['topics'],
-    };
+    const { partitionCount } = await describeTopic({ name, withoutBounds: true, maxPartitions: 1 });
+    return deletion({ delete: { name } }, ({ records, queues, hasUnnamed }) => {
+      const deleted = [some(queues), hasUnnamed && 'those that you may not see'].filter(Boolean).join(', and ');
+      return {
+        effect:
+          `Permanently deletes up to ${plural(records, 'record')} in ${plural(partitionCount, 'partition')}, and any that arrive before you confirm.` +
+          (deleted ? ` Its queues are deleted too: ${deleted}.` : ''),
+        command: command('topic delete', [name]),
+        run: () => call('Admin.DeleteTopic', { name }).then(() => `Deleted topic ${name}.`),
+        next: ['topics'],
+      };
+    });
   },
 });

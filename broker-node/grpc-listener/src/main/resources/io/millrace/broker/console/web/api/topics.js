@@ -54,7 +54,9 @@ export const inactiveValue = ({ config, effectiveConfig }, key) =>
 /** @type {(topic: Api.TopicDescription, key: string) => string} */
 export function valueText(topic, key) {
   const inactive = inactiveValue(topic, key);
-  if (inactive === undefined) return settingText(key, topic.effectiveConfig[key]);
+  const value = topic.effectiveConfig[key];
+  // A local retention of 0 is the shortest one, so "none" would mislead.
+  if (inactive === undefined) return value === '0' ? value : settingText(key, value);
   return `${settingText(key, inactive)} (inactive until cleanup.policy includes delete)`;
 }
 
@@ -70,6 +72,17 @@ export function retention({ effectiveConfig: config }) {
 
 /** @type {(request: Api.Request<'Admin.DescribeTopic'>, options?: Options) => Promise<Api.TopicDescription>} */
 export const describeTopic = async (request, options) => required((await call('Admin.DescribeTopic', request, options)).topic);
+
+/**
+ * Describes the partition that the user has typed, which must exist, or else the first `most` ones.
+ * @type {(name: string, partition: string, most: number, options?: Options) => Promise<Api.TopicDescription>}
+ */
+export async function describePartitions(name, partition, most, options) {
+  const topic = await describeTopic({ name, fromPartition: Number(partition), maxPartitions: partition ? 1 : most }, options);
+  if (partition && !topic.partitions.length)
+    throw new Error(`Partition ${partition} does not exist. The topic has partitions 0 to ${topic.partitionCount - 1}.`);
+  return topic;
+}
 
 /**
  * Lists at least the first `wanted` topics that are not hidden, by name.

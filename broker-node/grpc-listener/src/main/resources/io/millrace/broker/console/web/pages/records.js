@@ -3,7 +3,7 @@ import { stream } from '../api/client.js';
 import { poll } from '../api/poll.js';
 import { formatRanges, parseRanges, readNewest } from '../api/records.js';
 import { MAX_KEPT_MATCHES, NOT_STARTED, withResponse } from '../api/scan.js';
-import { describeTopic } from '../api/topics.js';
+import { describePartitions } from '../api/topics.js';
 import { snippet } from '../components/clipboard.js';
 import { queryForm } from '../components/form.js';
 import { icon } from '../components/icons.js';
@@ -36,12 +36,7 @@ function newest(topic, { partition }, signal) {
     signal,
     0,
     async (options) => {
-      const { partitions, partitionCount } = await describeTopic(
-        { name: topic, fromPartition: Number(partition), maxPartitions: partition ? 1 : MAX_MERGED_PARTITIONS },
-        options,
-      );
-      if (partition && !partitions.length)
-        throw new Error(`Partition ${partition} does not exist. The topic has partitions 0 to ${partitionCount - 1}.`);
+      const { partitions, partitionCount } = await describePartitions(topic, partition, MAX_MERGED_PARTITIONS, options);
       const whole = partitions
         .filter((each) => each.logEnd !== each.logStart)
         .map((each) => ({ partition: each.partition, from: each.logStart, to: each.logEnd }));
@@ -107,7 +102,7 @@ function search(topic, values, signal) {
     return html`
       <div class="pager" aria-busy=${!!running}>
         <span role="status">
-          ${when(totalOffsets, () => `Found ${count(found)} in ${count(offsets)} of ${plural(totalOffsets, 'offset')} (${bytes(scan.bytes)}).`)}
+          ${when(totalOffsets, () => `Found ${count(found)} in ${count(offsets)} of ${plural(totalOffsets, 'offset')} (${bytes(scan.bytes)} read).`)}
           ${running ? html`<progress aria-label="Search progress" max=${totalOffsets || 1} value=${offsets}></progress>` : ending}
           ${when(found > records.length, () => `The table has the last ${count(MAX_KEPT_MATCHES)} matches.`)}
         </span>
