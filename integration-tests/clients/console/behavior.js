@@ -84,7 +84,7 @@ async function workQueue(page) {
     effect: '1 → 0',
     command: 'millrace queue alter jobs --max-messages 0',
   });
-  await act(buttonIn(page, 'Park key'), { fields: { Key: '@ann' }, effect: '@ann', command: 'millrace queue park jobs --key @@ann' });
+  await act(buttonIn(page, 'Park key'), { fields: { Key: '@ann' }, effect: '“@ann”', command: 'millrace queue park jobs --key @@ann' });
   await act(buttonIn(page, 'Park key'), { fields: { Key: '@ann' }, effect: 'already parked', command: /^millrace queue park/ });
   await call('Queue.AlterQueue', { queue: 'jobs', settings: { paused: true } });
   await act(buttonIn(page, 'Unpark'), { effect: 'until you resume the queue', command: 'millrace queue unpark jobs --key @@ann' });
@@ -122,7 +122,12 @@ async function abortTransaction(page) {
   await call('Transaction.WriteTransaction', { ...id, producer, records: [{ topic: 'jobs', records: [{ value: base64('never') }] }] });
   await go(page, '#/transactions?open=billing-1');
   await inspect(page, 'transaction');
-  await act(buttonIn(page, 'Abort'), { effect: '1 partition of jobs', command: 'millrace transaction abort billing-1' });
+  await act(buttonIn(page, 'Abort'), {
+    effect: '1 partition of jobs',
+    meanwhile: () => call('Transaction.WriteTransaction', { ...id, producer, records: [{ topic: 'emails', records: [{}] }] }),
+    newEffect: 'emails',
+    command: 'millrace transaction abort billing-1',
+  });
   await page.getByText('No open transactions.').waitFor();
   assert.equal((await call('Transaction.DescribeTransaction', id)).transaction.state, 'COMPLETE_ABORT');
 }
@@ -154,6 +159,34 @@ async function lostResponse(page) {
   await page.unrouteAll();
   await go(page, '#/group/nobody');
   await page.getByRole('alert').getByText('UNKNOWN_GROUP').waitFor();
+}
+
+async function unlistedGroups(page) {
+  await page.route('**/ListGroups', (route) => route.fulfill({ json: { groups: [], problems: ['Shard 1 has no leader.'] } }));
+  for (const hash of ['#/groups', '#/topic/orders/consumers']) {
+    await go(page, hash);
+    await page.getByText('None in the parts that could be listed.').waitFor();
+  }
+  await page.unrouteAll();
+}
+
+/** A broker that hangs, or whose network is cut, neither responds nor closes the connection. */
+async function silentBroker(page) {
+  await go(page, '#/brokers');
+  await page.keyboard.press('Control+k');
+  await page.keyboard.type('nobody');
+  await page.getByText('Nothing has this name.').waitFor();
+  await page.keyboard.press('Escape');
+
+  await page.evaluate(() => (AbortSignal.timeout = AbortSignal.timeout.bind(AbortSignal, 100)));
+  await page.route('**/api/**', () => {});
+  await page.getByText('The broker is not responding.').first().waitFor();
+  await page.getByText('online', { exact: true }).waitFor({ state: 'hidden' });
+  await page.keyboard.press('Control+k');
+  await page.keyboard.type('orders');
+  await page.getByText('the broker did not return all names').waitFor();
+  await page.goto('about:blank');
+  await page.unrouteAll();
 }
 
 async function namespaces(page) {
@@ -191,6 +224,8 @@ export const BEHAVIOR = [
   abortTransaction,
   clusterActions,
   lostResponse,
+  unlistedGroups,
+  silentBroker,
   namespaces,
   networkChanges,
 ];

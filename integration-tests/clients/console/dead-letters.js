@@ -47,6 +47,11 @@ async function manyIdleQueues(page) {
   await hasReady('inv.dead', 1);
   await go(page, '#/?problems=all');
   await linkIn(page, 'Dead-letter queue inv.dead has 1 ready message.').waitFor();
+
+  await declare('lossy', { 'x-dead-letter-exchange': 'amq.direct' });
+  await reject('lossy');
+  await go(page, '#/');
+  await page.locator('.findings li:first-child', { hasText: 'Exchange amq.direct dropped 1 dead letter.' }).waitFor();
 }
 
 async function returnToFullQueue(page) {
@@ -57,6 +62,21 @@ async function returnToFullQueue(page) {
     command: 'millrace queue return inv.dead',
     confirm: 'inv.dead',
     picture: 'return-to-full-queue',
+  });
+}
+
+async function returnToSharedTopic(page) {
+  await call('Queue.CreateQueue', { queue: 'unsent', createTopic: true });
+  await call('Queue.CreateQueue', { queue: 'send', createTopic: true, settings: { maxMessages: 1, deadLetterTopic: 'unsent' } });
+  await call('Produce.Publish', { topic: 'send', records: [{ value: base64('old') }, { value: base64('new') }] });
+  await hasReady('unsent', 1);
+  await go(page, '#/queue/unsent');
+  await act(buttonIn(page, 'Return all to source'), {
+    effect: 'Moves 1 message from unsent to send.',
+    meanwhile: () => call('Queue.CreateQueue', { queue: 'archive', topic: 'send' }),
+    newEffect: 'would process them again: queue archive.',
+    command: 'millrace queue return unsent',
+    confirm: 'unsent',
   });
 }
 
@@ -88,6 +108,9 @@ async function ticksOnTwoPages(page) {
   await inspect(page, 'ticks');
   await act(buttonIn(page, 'Discard 2 selected'), { effect: 'Removes 2 messages', command: /--range 0:0 --range 0:59$/, confirm: 'mail' });
   await buttonIn(page, 'Discard all').waitFor();
+  await go(page, '#/queue/mail/dead?text=letter');
+  await buttonIn(page, 'Search further').click();
+  await page.getByText('Found 8 more in 8 further dead messages. The search is complete.').waitFor();
 }
 
 async function changedEffect(page) {
@@ -117,6 +140,7 @@ export const DEAD_LETTERS = [
   brokenRoute,
   manyIdleQueues,
   returnToFullQueue,
+  returnToSharedTopic,
   discardOnlyWhatWasShown,
   ticksOnTwoPages,
   changedEffect,

@@ -19,6 +19,8 @@ const WITHOUT_NAMESPACE = /^Namespace\.|^Access\.(Login|Logout|WhoAmI)$/;
 /** These refuse a wrong password as they would a missing login. */
 const WITH_PASSWORD = /^Access\.(Login|CreateToken)$/;
 const RETRY_MILLIS = 300;
+/** The broker ends a call after 30 seconds, but not if it hangs or its network is cut. */
+const SILENCE_MILLIS = 35000;
 
 export class ApiError extends Error {
   /** @param {Partial<Api.ErrorDetail>} detail */
@@ -61,14 +63,15 @@ async function hasParts(response) {
   return ['results', 'answers', 'partitions', 'skipped', 'values'].some((name) => Array.isArray(body?.[name]));
 }
 
-/** @type {(method: Method, request: unknown, options: Options) => Promise<Response>} */
-async function send(method, request, { broker = -1, signal }) {
+/** @type {(method: Method, request: unknown, options: Options, timeout?: AbortSignal) => Promise<Response>} */
+async function send(method, request, { broker = -1, signal }, timeout) {
   // The login cookie counts only together with the second header, which other sites cannot send.
   const headers = new Headers({ 'Content-Type': 'application/json', 'Millrace-Console': '1' });
   if (broker >= 0) headers.set('Millrace-Broker', String(broker));
   if (NAMESPACE && !WITHOUT_NAMESPACE.test(method)) headers.set('Millrace-Namespace', encodeURIComponent(NAMESPACE));
+  const ended = AbortSignal.any([signal, timeout].filter((each) => !!each));
   const attempt = () =>
-    fetch(urlOf(method), { method: 'POST', headers, body: JSON.stringify(request), signal }).catch(() => signal?.throwIfAborted());
+    fetch(urlOf(method), { method: 'POST', headers, body: JSON.stringify(request), signal: ended }).catch(() => signal?.throwIfAborted());
   let response = await attempt();
   if (!response && READS.test(method)) {
     // A browser also drops its requests when the machine's network changes.
@@ -82,7 +85,7 @@ async function send(method, request, { broker = -1, signal }) {
 
 /** @type {<M extends Method>(method: M, request: Api.Request<M>, options?: Options) => Promise<Api.Response<M>>} */
 export const call = async (method, request, options = {}) => {
-  const response = await send(method, request, options);
+  const response = await send(method, request, options, AbortSignal.timeout(SILENCE_MILLIS));
   return response.json().catch(() => Promise.reject(noResponse(method)));
 };
 

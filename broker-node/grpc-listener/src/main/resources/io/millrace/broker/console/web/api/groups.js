@@ -5,13 +5,14 @@ import { call } from './client.js';
 /** @typedef {Awaited<ReturnType<typeof listGroups>>['groups'][number]} Group */
 
 /**
- * Lists the groups with their total lag, which is NaN if a leader did not respond.
+ * Lists the groups with their total lag, which is NaN if a leader did not respond. The topics of such a group are unknown too.
  * @param {import('./client.js').Options} options
  */
 export async function listGroups(options) {
   const { groups, problems } = await call('Group.ListGroups', { withLag: true }, options);
   return {
     problems,
+    hasAllLags: !problems.length && groups.every((group) => group.lag),
     groups: groups.map((group) => ({
       ...group,
       topics: group.lag?.topics ?? [],

@@ -16,6 +16,12 @@ export const reload = () => dispatchEvent(new Event(RELOAD));
 export const retryRefused = () => dispatchEvent(new Event(RETRY_REFUSED));
 
 /**
+ * Drops the last value after an error. It is for states such as "online", which mislead when they are out of date.
+ * @type {<T>(polled: Polled<T>) => Polled<T>}
+ */
+export const onlyCurrent = (polled) => (polled.error ? { ...polled, value: undefined } : polled);
+
+/**
  * Loads now, and then every `seconds` while the page is visible. With 0, it loads again only after an action or a lost connection.
  * `inputs` returns what `load` reads from the address; a change loads immediately. `isHeld` suspends the repetition.
  * @type {<T>(signal: AbortSignal, seconds: number, load: (options: {signal: AbortSignal}) => Promise<T>,

@@ -1,5 +1,5 @@
 // Ctrl+K: finds any object or page by name.
-import { call } from '../api/client.js';
+import { call, ifAllowed } from '../api/client.js';
 import { clientHref, clientName, listClients } from '../api/clients.js';
 import { members } from '../api/cluster.js';
 import { session } from '../api/session.js';
@@ -7,10 +7,11 @@ import { href } from '../router.js';
 import { html, inputOf, nothing, update, when } from '../view.js';
 
 /** @typedef {{kind: string, name: string, href: string}} Entry */
+/** @typedef {{text: string, selected: number, entries: Entry[], topics: Entry[], loading: number, hasFailed: boolean}} State */
 
 const MAX_SHOWN = 10;
 
-/** @type {{text: string, selected: number, entries: Entry[], topics: Entry[]} | undefined} */
+/** @type {State | undefined} */
 let state;
 
 const element = () => /** @type {HTMLDialogElement | null} */ (document.getElementById('finder'));
@@ -40,33 +41,43 @@ const SOURCES = [
     ),
 ];
 
+/**
+ * A source that fails must not hide the others.
+ * @type {(own: State, found: Promise<Entry[]>, use: (found: Entry[]) => void) => Promise<void>}
+ */
+async function load(own, found, use) {
+  own.loading++;
+  try {
+    use((await ifAllowed(found)) ?? []);
+  } catch {
+    own.hasFailed = true;
+  }
+  own.loading--;
+  update();
+}
+
 /** @param {Entry[]} pages */
 export async function openFinder(pages) {
   if (document.querySelector('dialog[open]')) return;
-  const own = { text: '', selected: 0, entries: pages, topics: [] };
+  const own = { text: '', selected: 0, entries: pages, topics: [], loading: 0, hasFailed: false };
   state = own;
   await update();
   element()?.showModal();
-  // A source that fails must not hide the others.
-  await Promise.allSettled(
-    SOURCES.map(async (source) => {
-      const found = await source();
-      own.entries = own.entries.concat(found);
-      update();
-    }),
-  );
+  for (const source of SOURCES) load(own, source(), (found) => (own.entries = own.entries.concat(found)));
 }
+
+/** @param {string} text */
+const topicsWith = async (text) =>
+  (await call('Admin.ListTopics', { contains: text, withoutPartitions: true, limit: 100 })).topics.map(({ name }) => entry('topic', name));
 
 /**
  * There can be too many topics to list, so the broker filters them.
  * @param {string} text
  */
-async function search(text) {
+function search(text) {
   if (!state) return;
-  Object.assign(state, { text, selected: 0 });
-  update();
-  const found = await call('Admin.ListTopics', { contains: text, withoutPartitions: true, limit: 100 }).catch(() => undefined);
-  if (found && state?.text === text) state.topics = found.topics.map(({ name }) => entry('topic', name));
+  const own = Object.assign(state, { text, selected: 0 });
+  load(own, topicsWith(text), (found) => own.text === text && (own.topics = found));
   update();
 }
 
@@ -99,8 +110,9 @@ function onKey(event) {
 }
 
 export const finderView = () =>
-  when(state, ({ selected }) => {
+  when(state, ({ selected, loading, hasFailed }) => {
     const found = matches();
+    const noMatch = hasFailed ? 'No match, but the broker did not return all names.' : 'Nothing has this name.';
     return html`
     <dialog id="finder" aria-label="Find" @close=${() => close()} @click=${(/** @type {Event} */ event) => event.target === element() && close()}>
       <input role="combobox" aria-label="Find by name" placeholder="Find a topic, group, queue, exchange or client" aria-controls="found"
@@ -112,6 +124,6 @@ export const finderView = () =>
           <li id="found-${index}" role="option" aria-selected=${index === selected} @click=${() => close(each)}>${each.name} <small>${each.kind}</small></li>`,
         )}
       </ul>
-      ${when(!found.length, () => html`<p class="quiet" role="status">Nothing has this name.</p>`)}
+      ${when(!found.length, () => html`<p class="quiet" role="status">${loading ? 'Searching…' : noMatch}</p>`)}
     </dialog>`;
   });

@@ -54,5 +54,8 @@ export const missingBrokers = (ids) =>
     ),
   );
 
+/** The text of an empty list, if a part of it is missing. */
+export const NONE_KNOWN = 'None in the parts that could be listed.';
+
 /** @param {string[]} messages */
 export const warnings = (messages) => messages.map((message) => notice(message, 'warn'));

@@ -2,7 +2,7 @@
 import { addBroker, drainBroker, removeBroker, replaceBroker } from '../actions/cluster.js';
 import { call } from '../api/client.js';
 import { NO_METRICS, combine } from '../api/cluster.js';
-import { poll } from '../api/poll.js';
+import { onlyCurrent, poll } from '../api/poll.js';
 import { may } from '../api/session.js';
 import { chartsOf } from '../components/chart.js';
 import { button } from '../components/dialog.js';
@@ -89,7 +89,7 @@ export function brokerPage(id, signal) {
   const described = poll(signal, 5, (options) => call('Admin.DescribeCluster', { withHealth: true }, options));
   const showTabs = tabs(['broker', id], signal);
   return () =>
-    loaded(described, (cluster) => {
+    loaded(onlyCurrent(described), (cluster) => {
       const broker = cluster.brokers.find((each) => String(each.id) === id);
       if (!broker) return [heading(`Broker ${id}`, { parent: 'Brokers' }), empty('The cluster has no broker with this ID.')];
       return html`

@@ -2,7 +2,7 @@
 import { addBroker, finalizeUpgrade, verifyReplicas } from '../actions/cluster.js';
 import { call } from '../api/client.js';
 import { callAll, combine, members } from '../api/cluster.js';
-import { poll } from '../api/poll.js';
+import { onlyCurrent, poll } from '../api/poll.js';
 import { may } from '../api/session.js';
 import { button } from '../components/dialog.js';
 import { findingList } from '../components/findings.js';
@@ -137,18 +137,21 @@ function clusterButtons(cluster) {
 
 /** @type {Page} */
 export function brokersPage(_, signal) {
-  const described = poll(signal, 5, (options) => call('Admin.DescribeCluster', { withHealth: true }, options));
+  const polled = poll(signal, 5, (options) => call('Admin.DescribeCluster', { withHealth: true }, options));
   const histories = poll(signal, 15, (options) => callAll('Admin.ReadHistory', { figures: METRICS, samples: 20 }, options));
   const showBalancing = outlet(signal);
-  return () => html`
-    ${heading('Brokers', { about: described.value?.tolerance && `The cluster ${tolerableLoss(described.value)}.`, actions: when(described.value, clusterButtons) })}
-    ${loaded(
-      described,
-      (cluster) => html`
-      ${findingList(clusterFindings(cluster, combine(histories.value ?? [])))}
-      ${brokerTable(cluster, histories.value ?? [])}
-      ${replicaMoves(cluster)}
-      ${cluster.shards.length ? section('Shards', shardTable(cluster)) : notice('Shards and reassignments require the describe permission on the cluster.')}
-      ${when(cluster.shards.length && cluster.formats >= 3, () => showBalancing('', balancing))}`,
-    )}`;
+  return () => {
+    const described = onlyCurrent(polled);
+    return html`
+      ${heading('Brokers', { about: described.value?.tolerance && `The cluster ${tolerableLoss(described.value)}.`, actions: when(described.value, clusterButtons) })}
+      ${loaded(
+        described,
+        (cluster) => html`
+        ${findingList(clusterFindings(cluster, combine(histories.value ?? [])))}
+        ${brokerTable(cluster, histories.value ?? [])}
+        ${replicaMoves(cluster)}
+        ${cluster.shards.length ? section('Shards', shardTable(cluster)) : notice('Shards and reassignments require the describe permission on the cluster.')}
+        ${when(cluster.shards.length && cluster.formats >= 3, () => showBalancing('', balancing))}`,
+      )}`;
+  };
 }

@@ -5,7 +5,7 @@ import { clientAddress, clientName, listClients, unackedOf } from '../api/client
 import { poll } from '../api/poll.js';
 import { may, session } from '../api/session.js';
 import { button } from '../components/dialog.js';
-import { missingBrokers } from '../components/findings.js';
+import { NONE_KNOWN, missingBrokers } from '../components/findings.js';
 import { badge, commas, heading, loaded, properties, tabs } from '../components/parts.js';
 import { actions, filterBox, filtered, numeric, table } from '../components/table.js';
 import { byteRate, bytes, count, time } from '../format.js';
@@ -61,7 +61,7 @@ function connectionsTab(_, signal) {
           label: 'Connections',
           key: (client) => client.id,
           sort: 'Client',
-          empty: 'No clients are connected.',
+          empty: response.missingBrokers.length ? NONE_KNOWN : 'No clients are connected.',
           detail: details,
           columns: [
             {
@@ -97,7 +97,7 @@ function refusalsTab(_, signal) {
         {
           label: 'Refusals',
           sort: '-Last',
-          empty: 'No connection, login or request was refused recently.',
+          empty: response.missingBrokers.length ? NONE_KNOWN : 'No connection, login or request was refused recently.',
           columns: [
             {
               name: 'Client',

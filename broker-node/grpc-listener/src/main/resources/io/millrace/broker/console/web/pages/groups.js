@@ -1,7 +1,7 @@
 // The list of consumer groups.
 import { listGroups, protocolOf } from '../api/groups.js';
 import { poll } from '../api/poll.js';
-import { warnings } from '../components/findings.js';
+import { NONE_KNOWN, warnings } from '../components/findings.js';
 import { badge, heading, loaded } from '../components/parts.js';
 import { filterBox, filtered, nameColumn, numeric, table } from '../components/table.js';
 import { shownMetrics } from '../components/trend.js';
@@ -42,7 +42,9 @@ export function groupsPage(_, signal) {
           key: (group) => group.name,
           sort: '-Lag',
           onShow: shown.select,
-          empty: html`<p>No groups yet. A group appears when its first consumer starts.</p><code>millrace consume TOPIC --group NAME</code>`,
+          empty: problems.length
+            ? NONE_KNOWN
+            : html`<p>No groups yet. A group appears when its first consumer starts.</p><code>millrace consume TOPIC --group NAME</code>`,
           columns: [...GROUP_COLUMNS, shown.column('group.lag.records', count)],
         },
       ),

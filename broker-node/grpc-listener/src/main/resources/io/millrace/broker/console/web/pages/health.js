@@ -226,7 +226,7 @@ async function inspectIdleQueues(queues, inspected, options) {
  * @param {Options} options
  */
 export async function loadApplications(inspected, options) {
-  const [{ groups, problems }, queues, { exchanges, missingBrokers }, quotas] = await Promise.all([
+  const [{ groups, problems, hasAllLags }, queues, { exchanges, missingBrokers }, quotas] = await Promise.all([
     listGroups(options),
     listQueues(options),
     call('Exchange.ListUnroutable', {}, options),
@@ -242,12 +242,13 @@ export async function loadApplications(inspected, options) {
   ]);
   return {
     groups,
+    hasAllLags,
     queues,
     withDeadLetters: [...inspected.keys()].filter((name) => inspected.get(name)),
     quotas: quotas.filter(({ type, name }) => name === (type === 'USER' ? session.user : session.namespace)),
     findings: (/** @type {Set<string>} */ mirrors) => [
       ...report(
-        problems.length || groups.some((group) => !group.lag),
+        !hasAllLags,
         href(['groups']),
         'The lag of some groups is unknown.',
         problems[0] ?? 'Their leaders did not respond in time.',

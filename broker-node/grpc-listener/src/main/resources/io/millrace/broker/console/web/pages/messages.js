@@ -162,7 +162,7 @@ function messageTable({ name, topic, partitionCount, nativeQueue }, listing, sel
       ...(STATE_COLUMNS[view] ?? []),
       hasDeadLetters && {
         name: 'Reason',
-        value: (message) => (isDeadLetter(name, message) ? `${message.deaths[0].reason} in ${message.deaths[0].queue}` : ''),
+        value: (message) => (isDeadLetter(name, message) ? `${message.deaths[0].reason.replace(/\.$/, '')} in ${message.deaths[0].queue}` : ''),
         style: 'prose',
       },
       withContent && VALUE_COLUMN,
@@ -243,7 +243,7 @@ function matchingMessages(view, queue, query, signal) {
       const noMatch = next || param('at') ? 'No match in these messages.' : `No ${state} message matches.`;
       return html`
       <div class="pager">
-        <span role="status">Found ${count(messages.length)} in ${plural(examined, `${state} message`)}. ${next ? 'More may follow.' : 'The search is complete.'}</span>
+        <span role="status">Found ${count(messages.length)}${param('at') ? ' more' : ''} in ${plural(examined, `${param('at') ? 'further ' : ''}${state} message`)}. ${next ? 'More may follow.' : 'The search is complete.'}</span>
         ${selectionButtons(name, listing, selected) ?? resolveButtons(name, listing, selected, messages, `${messages.length} found`)}
         ${cursorButtons(next, 'First page', 'Search further')}
       </div>

@@ -3,7 +3,7 @@ import { createQueue } from '../actions/queues.js';
 import { createTopic } from '../actions/topics.js';
 import { call } from '../api/client.js';
 import { NO_METRICS, members, readMetrics } from '../api/cluster.js';
-import { poll } from '../api/poll.js';
+import { onlyCurrent, poll } from '../api/poll.js';
 import { may } from '../api/session.js';
 import { spark } from '../components/chart.js';
 import { button } from '../components/dialog.js';
@@ -73,7 +73,7 @@ const largest = (rows, amount) =>
     .slice(0, TOP_ROWS);
 
 /** @param {import('./health.js').Applications} applications */
-const backlogs = ({ groups, queues, withDeadLetters }) => html`
+const backlogs = ({ groups, hasAllLags, queues, withDeadLetters }) => html`
   <div class="columns">
     ${section(
       'Groups with most lag',
@@ -82,7 +82,7 @@ const backlogs = ({ groups, queues, withDeadLetters }) => html`
         {
           id: 'groups',
           label: 'Groups with most lag',
-          empty: groups.every((group) => group.lag) ? 'No group has lag.' : 'The lag of some groups is unknown.',
+          empty: hasAllLags ? 'No group has lag.' : 'The lag of some groups is unknown.',
           columns: [
             nameColumn('group'),
             numeric('Lag', (group) => group.lagRecords),
@@ -126,17 +126,18 @@ export function overviewPage(_, signal) {
   return () =>
     loaded(cluster, (described) => {
       if (cluster.error) return UNKNOWN_STATE;
-      const past = (!metrics.error && metrics.value) || NO_METRICS;
-      const checked = applications.error ? undefined : applications.value;
+      const past = onlyCurrent(metrics).value ?? NO_METRICS;
+      const checked = onlyCurrent(applications).value;
       const findings = [
         ...clusterFindings(described, past),
         ...(backup.error ? failedCheck('backups', backup.error) : (backup.value ?? [])),
         ...(mirrors.error ? failedCheck('mirrors', mirrors.error) : (mirrors.value?.findings ?? [])),
+        ...failedCheck('disks', metrics.error),
         ...failedCheck('groups and queues', applications.error),
         ...(checked?.findings(mirrors.value?.topics ?? new Set()) ?? []),
-      ];
+      ].sort((a, b) => Number(b.tone === 'bad') - Number(a.tone === 'bad'));
       return html`
-      ${verdict(described, findings, [applications, backup, mirrors].some(({ value, error }) => !value && !error))}
+      ${verdict(described, findings, [metrics, applications, backup, mirrors].some(({ value, error }) => !value && !error))}
       ${when(may(['monitor', 'cluster']), () => figures(TILES.map(([name, figure, format]) => [name, format(past.last(figure)), spark(past.values(figure), format)])))}
       ${
         topics.value?.total === 0

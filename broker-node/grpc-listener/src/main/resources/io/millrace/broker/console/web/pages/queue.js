@@ -6,11 +6,11 @@ import { keyPreview } from '../api/bytes.js';
 import { call, required } from '../api/client.js';
 import { clientAddress, clientHref, clientName, listClients } from '../api/clients.js';
 import { readMetrics } from '../api/cluster.js';
-import { poll } from '../api/poll.js';
+import { onlyCurrent, poll } from '../api/poll.js';
 import { blockingMessage, describeQueue, explainQueue } from '../api/queues.js';
 import { chartsOf } from '../components/chart.js';
 import { button } from '../components/dialog.js';
-import { deliveryStatus, warnings } from '../components/findings.js';
+import { NONE_KNOWN, deliveryStatus, warnings } from '../components/findings.js';
 import { badge, figures, heading, loaded, notice, tabs } from '../components/parts.js';
 import { actions, numeric, table } from '../components/table.js';
 import { count, duration, microTime, plural, rate } from '../format.js';
@@ -56,7 +56,7 @@ function consumersTab(queue, signal) {
       label: 'Consumers',
       key: (row) => row.id,
       sort: '-Oldest unacked',
-      empty: 'No consumers are connected.',
+      empty: problems.length ? NONE_KNOWN : 'No consumers are connected.',
       columns: [
         {
           name: 'Connection',
@@ -160,7 +160,7 @@ export function queuePage(name, signal) {
         ['Out', rate(statistics?.delivered?.perSecond)],
       ])}
       ${deliveryStatus(
-        (statuses.value ?? []).map((status) => simplified(status, current())),
+        (onlyCurrent(statuses).value ?? []).map((status) => simplified(status, current())),
         NEED_ATTENTION,
       )}
       ${when(current().effective.deadLetterRoute?.problem, () => notice(deadLetterTarget(current()), 'warn'))}

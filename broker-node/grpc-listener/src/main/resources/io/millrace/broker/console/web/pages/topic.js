@@ -8,7 +8,7 @@ import { listQueues } from '../api/queues.js';
 import { TOPIC_SETTINGS, describeTopic, retention, valueText } from '../api/topics.js';
 import { chartsOf } from '../components/chart.js';
 import { button, openDialog } from '../components/dialog.js';
-import { warnings } from '../components/findings.js';
+import { NONE_KNOWN, warnings } from '../components/findings.js';
 import { badge, commas, figures, heading, loaded, notice, properties, quiet, section, tabs } from '../components/parts.js';
 import { PAGE_ROWS, actions, numeric, pageNumber, table } from '../components/table.js';
 import { bytes, count, rate, sum, time, words } from '../format.js';
@@ -44,7 +44,7 @@ function consumersTab(topic, signal) {
             id: 'groups',
             label: 'Groups',
             sort: '-Lag',
-            empty: 'No group reads this topic.',
+            empty: all.hasAllLags ? 'No group reads this topic.' : NONE_KNOWN,
             columns: GROUP_COLUMNS,
           },
         ),

@@ -51,12 +51,10 @@ export function topicsPage(_, signal) {
     },
     sortMetric,
   );
-  const readers = poll(signal, 15, async (options) =>
-    Map.groupBy(
-      (await listGroups(options)).groups.flatMap((group) => group.topics),
-      ({ topic }) => topic,
-    ),
-  );
+  const readers = poll(signal, 15, async (options) => {
+    const { groups, hasAllLags } = await listGroups(options);
+    return hasAllLags ? Map.groupBy(groups.flatMap((group) => group.topics), ({ topic }) => topic) : undefined;
+  });
   const shown = shownMetrics(signal, [...METRICS.values(), MARKED]);
 
   /** @type {(name: string, format: import('../format.js').Format) => Column<Api.TopicDescription>} */

@@ -4,7 +4,7 @@ import { call } from '../api/client.js';
 import { command } from '../api/command.js';
 import { poll } from '../api/poll.js';
 import { button } from '../components/dialog.js';
-import { warnings } from '../components/findings.js';
+import { NONE_KNOWN, warnings } from '../components/findings.js';
 import { badge, heading, loaded, notice, properties } from '../components/parts.js';
 import { actions, filterBox, filtered, numeric, table } from '../components/table.js';
 import { count, duration, period, some, words } from '../format.js';
@@ -41,7 +41,7 @@ export function transactionsPage(_, signal) {
           label: 'Open transactions',
           key: (row) => row.transactionalId,
           sort: '-Age',
-          empty: 'No open transactions.',
+          empty: problems.length ? NONE_KNOWN : 'No open transactions.',
           detail: ({ transactionalId: id }) => showDetail(id, (own) => partitionsOf(id, own)),
           columns: [
             { name: 'Transactional ID', value: (row) => row.transactionalId, style: 'title' },
