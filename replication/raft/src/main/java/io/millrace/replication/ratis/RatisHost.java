@@ -194,7 +194,9 @@ public final class RatisHost implements AutoCloseable {
             var recovered = new RaftLogRecovery(
                             name, current, group.shardLog(), group.machine().applied())
                     .run();
-            new ConfigurationFile(current).repair(group.machine().applied().raftIndex(), config.isAlone());
+            ConfigurationFile configuration = new ConfigurationFile(current);
+            configuration.checkFirstMembers(config.isAlone() || !group.voters().isEmpty());
+            configuration.repair(group.machine().applied().raftIndex(), config.isAlone());
             copies.measured(new RaftDirectory(current).segments());
             if (recovered.last() >= 0) {
                 if (group.machine().hasPayloads()) {

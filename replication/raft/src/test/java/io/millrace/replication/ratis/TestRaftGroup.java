@@ -168,14 +168,23 @@ public final class TestRaftGroup implements AutoCloseable {
     }
 
     TestRaftGroup(Path directory, int count, int maxAttachedBytes) throws IOException {
+        this(count, maxAttachedBytes, directory);
+        for (RaftVoter each : voters) {
+            nodes.put(each.brokerId(), new Node(each, voters));
+        }
+    }
+
+    private TestRaftGroup(int count, int maxAttachedBytes, Path directory) {
         this.maxAttachedBytes = maxAttachedBytes;
         this.directory = directory;
         for (int id = 1; id <= count; id++) {
             voters.add(newVoter(id));
         }
-        for (RaftVoter each : voters) {
-            nodes.put(each.brokerId(), new Node(each, voters));
-        }
+    }
+
+    /** Returns a group whose brokers have never been started. */
+    static TestRaftGroup unstarted(Path directory, int count) {
+        return new TestRaftGroup(count, 0, directory);
     }
 
     static RaftVoter newVoter(int id) {
@@ -208,6 +217,11 @@ public final class TestRaftGroup implements AutoCloseable {
         Node node = new Node(voters.get(id - 1), voters);
         nodes.put(id, node);
         return node;
+    }
+
+    /** Starts a broker without naming the members, as every start of a real broker after its first does. */
+    void startWithStoredMembers(int id) throws IOException {
+        nodes.put(id, new Node(voters.get(id - 1), List.of()));
     }
 
     /** A broker that nobody knows yet. */

@@ -35,14 +35,25 @@ public record ConfigurationFile(Path current) {
     private static final Logger log = LoggerFactory.getLogger(ConfigurationFile.class);
 
     /**
-     * Restores the file if it is damaged. Also deletes {@link #FIRST_MEMBERS}, because the caller decides them at each
-     * start. Ratis would prefer that file to no members, and would not start if it is damaged or names other ones.
+     * Deletes {@link #FIRST_MEMBERS} if Ratis would refuse to start with it. Otherwise the file stays, because a group
+     * that restarts before its first election has no other record of its members.
+     *
+     * @param areReplaced whether the group is started with members, which may differ from the stored ones
+     */
+    public void checkFirstMembers(boolean areReplaced) throws IOException {
+        Path file = current.resolve(FIRST_MEMBERS);
+        if (Files.exists(file) && (areReplaced || !hasValidMembers(Files.readAllBytes(file)))) {
+            Files.delete(file);
+        }
+    }
+
+    /**
+     * Restores the file if it is damaged.
      *
      * @param isStandalone whether the members are known without the file
      * @throws StorageException CORRUPT if the file is damaged, and the log has no configuration
      */
     public void repair(long appliedIndex, boolean isStandalone) throws IOException {
-        Files.deleteIfExists(current.resolve(FIRST_MEMBERS));
         Path file = current.resolve(NAME);
         if (!Files.exists(file) || isIntact(Files.readAllBytes(file), appliedIndex)) {
             return;
@@ -73,6 +84,14 @@ public record ConfigurationFile(Path current) {
         // Only an applied entry is certain to be the same in this log as in that of the leader.
         return hasValidMembers(entry.getConfigurationEntry())
                 && (entry.getIndex() > appliedIndex || agreesWithLog(entry));
+    }
+
+    private static boolean hasValidMembers(byte[] configuration) {
+        try {
+            return hasValidMembers(RaftConfigurationProto.parseFrom(configuration));
+        } catch (InvalidProtocolBufferException _) {
+            return false;
+        }
     }
 
     private static boolean hasValidMembers(RaftConfigurationProto configuration) {
