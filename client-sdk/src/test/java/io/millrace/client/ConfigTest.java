@@ -152,7 +152,7 @@ class ConfigTest {
     }
 
     /** Returns the value of the component that is named after the key. */
-    @SuppressWarnings("ReferenceEquality") // compares identity on purpose
+    @SuppressWarnings("ReferenceEquality") // The root object has no prefix in the key.
     private static Object component(String key, ClientConfig config) throws ReflectiveOperationException {
         String[] words = key.split("\\.");
         Object owner = words[0].equals("producer")

@@ -612,7 +612,7 @@ final class FakeBroker implements AutoCloseable {
         }
 
         @Override
-        @SuppressWarnings("ReferenceEquality") // compares identity on purpose
+        @SuppressWarnings("ReferenceEquality") // An observer object stands for one stream.
         public StreamObserver<FetchRequest> fetch(StreamObserver<FetchResponse> to) {
             return new StreamObserver<>() {
                 @Override

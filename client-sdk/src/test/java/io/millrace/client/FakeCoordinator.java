@@ -60,7 +60,7 @@ final class FakeCoordinator {
             private @Nullable Member member;
 
             @Override
-            @SuppressWarnings("ReferenceEquality") // compares identity on purpose
+            @SuppressWarnings("ReferenceEquality") // An observer object stands for one stream.
             public void onNext(JoinRequest request) {
                 synchronized (state.lock) {
                     heard.add(request);

@@ -62,7 +62,7 @@ class InterceptorTest {
             TypedProducer<String, Order> orders = producer.to("orders", Codec.utf8(), JsonCodec.of(Order.class));
             Span caller = Span.wrap(
                     SpanContext.create(TRACE, "b7ad6b7169203331", TraceFlags.getSampled(), TraceState.getDefault()));
-            try (Scope scope = caller.makeCurrent()) {
+            try (Scope _ = caller.makeCurrent()) {
                 orders.send("k", new Order("tea")).join();
             }
             orders.send("k", new Order("milk")).join();
@@ -79,7 +79,6 @@ class InterceptorTest {
     @Test
     @FullStage
     @Timeout(120) // The test runs the compiler.
-    @SuppressWarnings("try")
     void theExampleOfTheManualCarriesATraceIntoAReplay(@TempDir Path directory) throws Exception {
         broker.topic("orders", 1, Placement.RANGES);
         String example = Manual.CURRENT.programs("docs/develop/tracing.md").get(0);
@@ -90,7 +89,7 @@ class InterceptorTest {
                         .invoke(null, broker.address())) {
             Span caller = Span.wrap(
                     SpanContext.create(TRACE, "b7ad6b7169203331", TraceFlags.getSampled(), TraceState.getDefault()));
-            try (Scope scope = caller.makeCurrent()) {
+            try (Scope _ = caller.makeCurrent()) {
                 client.newProducer()
                         .send(ProducerRecord.of("orders", new byte[1], new byte[1]))
                         .join();

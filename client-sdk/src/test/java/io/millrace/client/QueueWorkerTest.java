@@ -29,7 +29,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A worker against brokers in memory. Broker 1 leads partition 0, the only one. */
 @Timeout(60)
-@SuppressWarnings("try")
 @FullStage
 class QueueWorkerTest {
     private static final int MEGABYTE = 1 << 20;
@@ -82,7 +81,7 @@ class QueueWorkerTest {
 
     @Test
     void largeMessagesDoNotUseUpTheCreditForGood() throws Exception {
-        try (QueueWorker worker = worker(100)) {
+        try (QueueWorker _ = worker(100)) {
             WorkRequest.Credit credit = first.queue.next(WorkRequest::hasCredit).getCredit();
             int large = (int) (credit.getBytes() / MEGABYTE);
             assertThat(credit.getMessages()).isGreaterThan(2 * large);
@@ -98,7 +97,7 @@ class QueueWorkerTest {
     @Test
     void whatIsDoneWhenTheLeaderFallsSilentIsSaidToTheNextOne() throws Exception {
         first.queue.graceMillis = SHORT_GRACE_MILLIS;
-        try (QueueWorker worker = worker(1)) {
+        try (QueueWorker _ = worker(1)) {
             moveWhileAMessageIsHandled();
             end.countDown();
             assertThat(settled()).isEqualTo(SettleAs.ACK);
@@ -108,7 +107,7 @@ class QueueWorkerTest {
     @Test
     void whatHasToBeGivenUpGoesBackAsSoonAsThereIsALeader() throws Exception {
         first.queue.graceMillis = SHORT_GRACE_MILLIS;
-        try (QueueWorker worker = worker(1)) {
+        try (QueueWorker _ = worker(1)) {
             moveWhileAMessageIsHandled();
             assertThat(settled()).isEqualTo(SettleAs.RELEASE);
         }
@@ -124,7 +123,7 @@ class QueueWorkerTest {
 
     @Test
     void neighboursAreSaidToBeDoneAsOne() throws Exception {
-        try (QueueWorker worker = client.work("q").handleTogether(10, messages -> {})) {
+        try (QueueWorker _ = client.work("q").handleTogether(10, messages -> {})) {
             first.queue.next(WorkRequest::hasCredit);
             first.queue.deliver(3, 8, 1);
             assertThat(done()).containsExactly("3-8");
@@ -166,7 +165,7 @@ class QueueWorkerTest {
                 client.random(),
                 Executors.newFixedThreadPool(2),
                 "worker");
-        try (QueueWorker worker = new QueueWorker(loop)) {
+        try (QueueWorker _ = new QueueWorker(loop)) {
             loop.start();
             first.queue.next(WorkRequest::hasCredit);
             first.queue.deliver(0, 1);
@@ -189,7 +188,7 @@ class QueueWorkerTest {
     @Test
     void aLeaderThatABrokerNamesIsWorkedAtToo() throws Exception {
         first.queue.names(second.endpoint());
-        try (QueueWorker worker = worker(1)) {
+        try (QueueWorker _ = worker(1)) {
             assertThat(second.queue.next(WorkRequest::hasCredit).getCredit().getMessages())
                     .isPositive();
         }

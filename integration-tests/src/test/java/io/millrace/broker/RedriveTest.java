@@ -27,7 +27,6 @@ class RedriveTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @Test
-    @SuppressWarnings("try") // the worker only has to run
     void aDeadMessageWithoutItsRecordIsNotRedriven(@Shared TestBroker broker, @UniqueName String name) {
         try (MillraceClient client = Millrace.connect("127.0.0.1:" + broker.port("grpc"));
                 Producer producer = client.newProducer()) {
@@ -36,7 +35,7 @@ class RedriveTest {
             for (int i = 0; i < 3; i++) {
                 producer.send(ProducerRecord.of(name, new byte[1])).join();
             }
-            try (QueueWorker worker = client.work(name).handle(message -> {
+            try (QueueWorker _ = client.work(name).handle(message -> {
                 throw new PoisonException("never");
             })) {
                 await().atMost(PATIENCE).until(() -> queues.dead(name, 10).size() == 3);

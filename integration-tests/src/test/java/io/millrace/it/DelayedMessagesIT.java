@@ -60,7 +60,6 @@ class DelayedMessagesIT {
     private final AtomicInteger again = new AtomicInteger();
 
     @Test
-    @SuppressWarnings("try")
     void eachComesWhenItIsDueAndNoneTakesMemoryUntilThen(Sandbox millrace, MillraceClient client) {
         String topic = millrace.topic("reminders", 3);
         String queue = millrace.name("reminders");
@@ -69,7 +68,7 @@ class DelayedMessagesIT {
         Arrays.setAll(delaySeconds, any -> randomDelaySeconds(random));
         int[] inOrder = delaySeconds.clone();
         Arrays.sort(inOrder);
-        try (QueueWorker worker =
+        try (QueueWorker _ =
                 client.work(queue).concurrency(4).handleTogether(500, messages -> handle(millrace, messages))) {
             long heapBefore = liveHeapBytes();
             long begin = System.nanoTime();

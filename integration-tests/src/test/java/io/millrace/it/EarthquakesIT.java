@@ -82,7 +82,6 @@ class EarthquakesIT {
     private final AtomicBoolean isRepaired = new AtomicBoolean();
 
     @Test
-    @SuppressWarnings("try")
     void eachIsHandledAsItShouldBe(@TempDir Path directory) throws Exception {
         read();
         try (TestBroker broker = TestBroker.start(directory);
@@ -90,7 +89,7 @@ class EarthquakesIT {
             client.admin().createTopic(NewTopic.of(TOPIC, PARTITIONS));
             publish(client);
             client.queues().create(QUEUE, TOPIC, true, SETTINGS.withPaused(true));
-            try (QueueWorker worker = client.work(QUEUE).handle(this::handle)) {
+            try (QueueWorker _ = client.work(QUEUE).handle(this::handle)) {
                 await().atMost(PATIENCE).until(() -> waiting(client) == quakes.size());
                 client.queues().alter(QUEUE, SETTINGS);
                 QueueWatch.awaitDone(client, QUEUE, PATIENCE);

@@ -192,7 +192,6 @@ final class ExamplesIT {
     }
 
     @Test
-    @SuppressWarnings("try")
     void pythonNodeAndJavaShareAGroup() throws Exception {
         client.admin().createTopic(NewTopic.of("jobs", PARTITIONS));
         int leader = cluster.awaitLeader("jobs", 0);
@@ -203,12 +202,12 @@ final class ExamplesIT {
         try (Group group = new Group();
                 Program first = group.add(members.python("shared_group.py", "jobs", "workers"))) {
             group.runUntilEachHasWorked(1);
-            try (Subscription java = client.subscribe("jobs")
+            try (Subscription _ = client.subscribe("jobs")
                     .group("workers")
                     .workers(4)
                     .handle(Codec.utf8(), Codec.utf8(), job -> group.byJava.add(job.value()))) {
                 group.runUntilEachHasWorked(2);
-                try (Program second = group.add(members.python("shared_group.py", "jobs", "workers"));
+                try (Program _ = group.add(members.python("shared_group.py", "jobs", "workers"));
                         Program node = group.add(members.node("shared-group.js", "jobs", "workers"))) {
                     group.runUntilEachHasWorked(4);
                     group.runThroughARestartOf(leader);

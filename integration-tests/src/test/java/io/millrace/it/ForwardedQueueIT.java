@@ -34,7 +34,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Workers that reach one broker of three get the messages of all partitions. */
 @Nightly
 @Timeout(600)
-@SuppressWarnings("try") // workers run on threads of their own
 final class ForwardedQueueIT {
     private static final Duration RECOVERY = Duration.ofSeconds(60);
     private static final int PARTITIONS = 6;
@@ -71,7 +70,7 @@ final class ForwardedQueueIT {
     @Test
     void everyMessageIsDoneWhileTheOtherBrokersAreKilledAndFrozen() {
         client.queues().create("work", "jobs", true, QueueSettings.DEFAULT.withLease(Duration.ofSeconds(6)));
-        try (QueueWorker worker = client.work("work").concurrency(4).handle(this::handle)) {
+        try (QueueWorker _ = client.work("work").concurrency(4).handle(this::handle)) {
             publish(BATCH);
             awaitDone();
 
@@ -96,10 +95,10 @@ final class ForwardedQueueIT {
         cluster.createTopic(NewTopic.of("letters", 1).replicatedBy(3));
         client.queues().create("work", "jobs", true, QueueSettings.DEFAULT.withDeadLetterTopic("letters"));
         client.queues().create("dead", "letters", true, QueueSettings.DEFAULT);
-        try (QueueWorker rejecting = client.work("work").handle(message -> {
+        try (QueueWorker _ = client.work("work").handle(message -> {
                     throw new PoisonException("never");
                 });
-                QueueWorker reading = client.work("dead").handle(message -> {
+                QueueWorker _ = client.work("dead").handle(message -> {
                     // A message may be copied twice while leaders change.
                     if (handled.add(number(message)) && number(message) + 1 < messages) {
                         send(number(message) + 1).join();

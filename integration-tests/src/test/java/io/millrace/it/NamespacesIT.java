@@ -35,7 +35,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Three namespaces use the same names on three brokers. Their clients reach one broker, which forwards. */
 @Nightly
 @Timeout(600)
-@SuppressWarnings("try") // readers run on threads of their own
 final class NamespacesIT {
     private static final Duration PATIENCE = Duration.ofSeconds(90);
     private static final List<String> NAMESPACES = List.of("default", "acme", "other");
@@ -101,14 +100,14 @@ final class NamespacesIT {
         Set<String> dead = ConcurrentHashMap.newKeySet();
         try (MillraceClient client = connect(cluster, namespace);
                 Producer producer = client.newProducer();
-                Subscription group = client.subscribe("orders")
+                Subscription _ = client.subscribe("orders")
                         .group("billing")
                         .from(StartAt.start())
                         .handle(record -> ofGroup.add(text(record.value())));
-                QueueWorker rejecting = client.work("work").handle(message -> {
+                QueueWorker _ = client.work("work").handle(message -> {
                     throw new PoisonException("never");
                 });
-                QueueWorker reading = client.work("letters").handle(message -> dead.add(text(message.value())))) {
+                QueueWorker _ = client.work("letters").handle(message -> dead.add(text(message.value())))) {
             values.stream()
                     .map(value ->
                             producer.send(ProducerRecord.of("orders", value.getBytes(UTF_8), value.getBytes(UTF_8))))

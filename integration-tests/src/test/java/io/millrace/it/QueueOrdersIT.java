@@ -40,7 +40,6 @@ class QueueOrdersIT {
     private final AtomicIntegerArray done = new AtomicIntegerArray(2 * JOBS);
 
     @Test
-    @SuppressWarnings("try")
     void rewindsAndPurgesOutliveTheirLeaders(@TempDir Path directory) throws Exception {
         try (ForkedCluster cluster = ForkedCluster.in(directory).start();
                 MillraceClient client = Millrace.connect(cluster.bootstrap())) {
@@ -50,7 +49,7 @@ class QueueOrdersIT {
             client.queues().create("q", "jobs", true, settings);
             publish(client, 0, JOBS);
             Iterator<Integer> brokers = List.copyOf(cluster.ids()).iterator();
-            try (QueueWorker worker = client.work("q").concurrency(8).handle(this::handle)) {
+            try (QueueWorker _ = client.work("q").concurrency(8).handle(this::handle)) {
                 awaitEach(0, JOBS, 1);
 
                 client.queues().rewind("q", StartAt.start());

@@ -46,7 +46,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Nightly
 @Timeout(1_800)
-@SuppressWarnings("try")
 class QueuePainsIT {
     private static final int MESSAGES = 4_000;
     private static final int KEYS = 400;
@@ -174,9 +173,9 @@ class QueuePainsIT {
         List<String> brokers = cluster.ids().stream().map(cluster::bootstrap).toList();
         int ofOneKey = (MESSAGES - 2) / KEYS + 1;
         long begin = System.nanoTime();
-        try (QueueWorker many = client.work("keys").concurrency(200).handle(handler)) {
+        try (QueueWorker _ = client.work("keys").concurrency(200).handle(handler)) {
             isHeld.await();
-            try (PlainWorker crashing = new PlainWorker("plain", "keys", brokers, ledger)) {
+            try (PlainWorker _ = new PlainWorker("plain", "keys", brokers, ledger)) {
                 QueueWatch.await(client, "keys", PATIENCE, () -> pending("keys") == ofOneKey);
                 release.countDown();
                 QueueWatch.awaitDone(client, "keys", PATIENCE);
@@ -207,7 +206,7 @@ class QueuePainsIT {
         Set<Integer> poison = numbers(MESSAGES, 20);
         long begin = System.nanoTime();
         int kills = 0;
-        try (QueueWorker worker = client.work("poison").concurrency(20).handle(message -> {
+        try (QueueWorker _ = client.work("poison").concurrency(20).handle(message -> {
             TimeUnit.MILLISECONDS.sleep(ThreadLocalRandom.current().nextInt(WORK_MILLIS));
             if (poison.contains(number(message))) {
                 throw new IllegalStateException("poison");
@@ -247,7 +246,7 @@ class QueuePainsIT {
         Set<Integer> again = new ConcurrentSkipListSet<>();
         AtomicBoolean isMoved = new AtomicBoolean();
         long begin = System.nanoTime();
-        try (QueueWorker worker = client.work("scattered").concurrency(20).handle(message -> {
+        try (QueueWorker _ = client.work("scattered").concurrency(20).handle(message -> {
             int number = number(message);
             if (isMoved.get()) {
                 again.add(number);

@@ -96,10 +96,9 @@ class SharedTopicIT {
     }
 
     /** Of two messages that follow each other, one is done, and the other one waits for an hour. */
-    @SuppressWarnings("try")
     private static void giveBackHalf(MillraceClient client, String queue) {
         client.queues().create(queue, "orders", true, QueueSettings.DEFAULT);
-        try (QueueWorker worker = client.work(queue).concurrency(16).handle(message -> {
+        try (QueueWorker _ = client.work(queue).concurrency(16).handle(message -> {
             if (message.offset() % 2 == 1) {
                 throw RetryAfterException.notYet("", Duration.ofHours(1));
             }

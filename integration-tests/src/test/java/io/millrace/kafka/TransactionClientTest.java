@@ -124,7 +124,6 @@ class TransactionClientTest {
     }
 
     @Test
-    @SuppressWarnings("try") // the worker only has to run
     void nativeReadersAndQueuesSeeOnlyCommittedRecords() throws Exception {
         List<String> worked = new CopyOnWriteArrayList<>();
         try (var producer = clients.producer("native");
@@ -151,7 +150,7 @@ class TransactionClientTest {
             consumer.assign("native");
             consumer.seekToStart(consumer.assignment());
             assertThat(consumer.endOffsets(consumer.assignment()).values()).containsExactly(4L);
-            try (var worker = client.work("work")
+            try (var _ = client.work("work")
                     .concurrency(1)
                     .handle(message ->
                             worked.add(new String(Objects.requireNonNull(message.value()), StandardCharsets.UTF_8)))) {
@@ -179,7 +178,6 @@ class TransactionClientTest {
     }
 
     @Test
-    @SuppressWarnings("try") // the worker only has to run
     void markersCountNeitherAsLagNorTowardsTheLengthOfAQueue() throws Exception {
         List<Long> worked = new CopyOnWriteArrayList<>();
         try (var producer = clients.producer("counted");
@@ -202,7 +200,7 @@ class TransactionClientTest {
                             "counted",
                             true,
                             QueueSettings.DEFAULT.withLimits(QueueLimits.NONE.withMaxMessages(3)));
-            try (var worker = client.work("limited").concurrency(1).handle(message -> worked.add(message.offset()))) {
+            try (var _ = client.work("limited").concurrency(1).handle(message -> worked.add(message.offset()))) {
                 await().atMost(PATIENCE).until(() -> worked.contains(8L));
             }
             assertThat(worked).containsExactly(4L, 6L, 8L);

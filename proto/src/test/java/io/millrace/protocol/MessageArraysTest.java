@@ -36,7 +36,7 @@ class MessageArraysTest {
     }
 
     @Test
-    @SuppressWarnings("ReferenceEquality") // compares identity on purpose
+    @SuppressWarnings("ReferenceEquality") // The test counts arrays that are used again.
     void keepsNoMoreThanAPartOfTheHeap() {
         long most = Runtime.getRuntime().maxMemory() / 16;
         int length = (int) (most / 3);

@@ -36,7 +36,6 @@ class HeldMessageTest {
     }
 
     @Test
-    @SuppressWarnings("try")
     void oneDeadMessageKeepsNoOther(Sandbox millrace, MillraceClient client) {
         String topic = millrace.topic("jobs", 1);
         client.admin()
@@ -51,7 +50,7 @@ class HeldMessageTest {
             }
             sent.forEach(CompletableFuture::join);
         }
-        try (QueueWorker worker = client.work(queue).concurrency(16).handle(message -> {
+        try (QueueWorker _ = client.work(queue).concurrency(16).handle(message -> {
             if (message.offset() == 7) {
                 throw new PoisonException("never");
             }

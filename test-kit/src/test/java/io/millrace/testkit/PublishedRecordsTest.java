@@ -46,7 +46,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Timeout(60)
 @FullStage
 @ExtendWith(MillraceExtension.class)
-@SuppressWarnings("try") // The subscription and the worker only have to run.
 class PublishedRecordsTest {
     private static final Map<String, String> WINDOW = Map.of("message.id.window.millis", "3600000");
 

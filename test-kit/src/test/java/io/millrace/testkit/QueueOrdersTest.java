@@ -39,7 +39,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** What people order of a work queue, with a real broker: pause, park, rewind, purge, and messages that are moved or given up. */
 @Timeout(120)
 @ExtendWith(MillraceExtension.class)
-@SuppressWarnings("try")
 @FullStage
 class QueueOrdersTest {
     @Test
@@ -49,7 +48,7 @@ class QueueOrdersTest {
         client.queues().create(queue, topic, false, FAST.withPaused(true));
         publish(client, topic, 0, 10, 10);
         ConcurrentLinkedQueue<Integer> seen = new ConcurrentLinkedQueue<>();
-        try (QueueWorker worker = client.work(queue).handle(message -> seen.add(number(message)))) {
+        try (QueueWorker _ = client.work(queue).handle(message -> seen.add(number(message)))) {
             millrace.clock().advance(Duration.ofSeconds(5));
             assertThat(seen).isEmpty();
             client.queues().alter(queue, FAST);
@@ -65,7 +64,7 @@ class QueueOrdersTest {
         client.queues().create(queue, topic, true, FAST.withMaxFailures(1));
         publish(client, topic, 0, 3_000, 10);
         ConcurrentLinkedQueue<Integer> seen = new ConcurrentLinkedQueue<>();
-        try (QueueWorker worker = client.work(queue).concurrency(4).handle(message -> {
+        try (QueueWorker _ = client.work(queue).concurrency(4).handle(message -> {
             if (seen.size() >= 3_000) {
                 assertThat(message.attempt()).as("it is marked").isGreaterThan(1);
             }
@@ -96,7 +95,7 @@ class QueueOrdersTest {
         client.queues().create(queue, topic, true, QueueSettings.DEFAULT);
         publish(client, topic, 0, 3, 1);
         ConcurrentLinkedQueue<Integer> seen = new ConcurrentLinkedQueue<>();
-        try (QueueWorker worker = client.work(queue).handle(message -> seen.add(number(message)))) {
+        try (QueueWorker _ = client.work(queue).handle(message -> seen.add(number(message)))) {
             long acked = 3;
             for (int next = 3; next < 6; next++) {
                 awaitDone(client, queue, acked);
@@ -119,7 +118,7 @@ class QueueOrdersTest {
         publish(client, topic, 0, 2_500, 100);
         ConcurrentLinkedQueue<Integer> seen = new ConcurrentLinkedQueue<>();
         byte[] key = "key-0".getBytes(UTF_8);
-        try (QueueWorker worker = client.work(queue).concurrency(16).handle(message -> seen.add(number(message)))) {
+        try (QueueWorker _ = client.work(queue).concurrency(16).handle(message -> seen.add(number(message)))) {
             awaitDone(client, queue, 2_500);
             seen.clear();
             client.queues().park(queue, key, "");
@@ -145,7 +144,7 @@ class QueueOrdersTest {
         CountDownLatch begun = new CountDownLatch(2);
         CountDownLatch end = new CountDownLatch(1);
         ConcurrentLinkedQueue<Integer> seen = new ConcurrentLinkedQueue<>();
-        try (QueueWorker worker = client.work(queue).concurrency(2).handle(message -> {
+        try (QueueWorker _ = client.work(queue).concurrency(2).handle(message -> {
             begun.countDown();
             end.await();
             seen.add(number(message));
@@ -176,7 +175,7 @@ class QueueOrdersTest {
         CountDownLatch begun = new CountDownLatch(1);
         CountDownLatch deleted = new CountDownLatch(1);
         ConcurrentLinkedQueue<Integer> seen = new ConcurrentLinkedQueue<>();
-        try (QueueWorker worker = client.work(queue).handle(message -> {
+        try (QueueWorker _ = client.work(queue).handle(message -> {
             begun.countDown();
             deleted.await();
             seen.add(number(message));
@@ -200,7 +199,7 @@ class QueueOrdersTest {
         String queue = millrace.name("work");
         client.queues().create(queue, topic, true, FAST);
         publish(client, topic, 0, 10, 10);
-        try (QueueWorker worker = client.work(queue).handle(message -> {
+        try (QueueWorker _ = client.work(queue).handle(message -> {
             throw new PoisonException(number(message) % 2 == 0 ? "even" : "odd");
         })) {
             await().atMost(SOON).until(() -> sum(client, queue, QueueDescription.Partition::dead) == 10);
@@ -227,7 +226,7 @@ class QueueOrdersTest {
                 .satisfies(one -> assertThat(one.reason()).isEqualTo("ill"));
         publish(client, topic, 0, 50, 5);
         ConcurrentLinkedQueue<Integer> seen = new ConcurrentLinkedQueue<>();
-        try (QueueWorker worker = client.work(queue).concurrency(4).handle(message -> seen.add(number(message)))) {
+        try (QueueWorker _ = client.work(queue).concurrency(4).handle(message -> seen.add(number(message)))) {
             await().atMost(SOON).until(() -> seen.size() == 40);
             await().atMost(SOON)
                     .untilAsserted(() -> assertThat(client.queues().explain(queue))
@@ -254,7 +253,7 @@ class QueueOrdersTest {
         }
         client.queues().cancel(queue, 0, 0); // before the queue has met it
         ConcurrentLinkedQueue<Integer> seen = new ConcurrentLinkedQueue<>();
-        try (QueueWorker worker = client.work(queue).handle(message -> seen.add(number(message)))) {
+        try (QueueWorker _ = client.work(queue).handle(message -> seen.add(number(message)))) {
             await().atMost(SOON).until(() -> seen.contains(3));
             client.queues().postpone(queue, 0, 1, Duration.ofHours(1));
             assertThatThrownBy(() -> client.queues().cancel(queue, 0, 3)).isInstanceOf(InvalidRequestException.class);

@@ -30,7 +30,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Retention and compaction wait for a work queue, and the queue counts what a limit or a trim deletes. */
 @Timeout(120)
 @ExtendWith(MillraceExtension.class)
-@SuppressWarnings("try")
 @FullStage
 class QueueRetentionTest {
     private static final int MESSAGES = 40;
@@ -53,7 +52,7 @@ class QueueRetentionTest {
         assertThat(heldMillis(client, queue)).isGreaterThan(Duration.ofDays(1).toMillis());
 
         ConcurrentLinkedQueue<Integer> seen = new ConcurrentLinkedQueue<>();
-        try (QueueWorker worker = client.work(queue).handle(message -> seen.add(number(message)))) {
+        try (QueueWorker _ = client.work(queue).handle(message -> seen.add(number(message)))) {
             awaitDone(client, queue, MESSAGES);
         }
         assertThat(List.copyOf(seen)).hasSize(MESSAGES).isSorted();
@@ -68,7 +67,7 @@ class QueueRetentionTest {
         String queue = millrace.name("work");
         client.queues().create(queue, topic, true, QueueSettings.DEFAULT);
         publish(client, topic, 0, 3, 3);
-        try (QueueWorker worker = client.work(queue).handle(message -> {
+        try (QueueWorker _ = client.work(queue).handle(message -> {
             throw new PoisonException("never");
         })) {
             await().atMost(SOON).until(() -> sum(client, queue, QueueDescription.Partition::dead) == 3);

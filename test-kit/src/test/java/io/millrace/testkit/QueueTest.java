@@ -46,7 +46,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Work queues with a real broker: what workers get, and when. */
 @Timeout(120)
 @ExtendWith(MillraceExtension.class)
-@SuppressWarnings("try")
 @FullStage
 class QueueTest {
     private static MillraceClient second(Sandbox millrace) {
@@ -86,7 +85,7 @@ class QueueTest {
         client.queues().create(queue, topic, true, FAST.withMaxFailures(3));
         publish(client, topic, 0, 20, 20);
         Map<Integer, AtomicInteger> attempts = new ConcurrentHashMap<>();
-        try (QueueWorker worker = client.work(queue).concurrency(4).handle(message -> {
+        try (QueueWorker _ = client.work(queue).concurrency(4).handle(message -> {
             int attempt = attempts.computeIfAbsent(number(message), any -> new AtomicInteger())
                     .incrementAndGet();
             assertThat(message.attempt()).isEqualTo(attempt);
@@ -117,7 +116,7 @@ class QueueTest {
         assertThat(client.queues().planRedrive(queue, new Queues.Redrive("never", 0, false)))
                 .isEqualTo(1);
         ConcurrentLinkedQueue<Integer> again = new ConcurrentLinkedQueue<>();
-        try (QueueWorker worker = client.work(queue).handle(message -> again.add(number(message)))) {
+        try (QueueWorker _ = client.work(queue).handle(message -> again.add(number(message)))) {
             assertThat(client.queues().redrive(queue, Queues.Redrive.ALL)).isEqualTo(2);
             awaitDone(client, queue, 20);
         }
@@ -135,7 +134,7 @@ class QueueTest {
         client.queues().alter(queue, FAST.withKeyed(false));
         publish(client, topic, 0, 100, 20);
         ConcurrentLinkedQueue<Integer> partitions = new ConcurrentLinkedQueue<>();
-        try (QueueWorker worker = client.work(queue).handle(message -> partitions.add(message.partition()))) {
+        try (QueueWorker _ = client.work(queue).handle(message -> partitions.add(message.partition()))) {
             awaitDone(client, queue, 100);
             assertThat(client.admin().addPartitionsAllowingReordering(topic, 5).partitions())
                     .hasSize(5);
@@ -155,7 +154,7 @@ class QueueTest {
         Map<Integer, Integer> next = new ConcurrentHashMap<>();
         Map<Integer, Boolean> busy = new ConcurrentHashMap<>();
         ConcurrentLinkedQueue<String> wrong = new ConcurrentLinkedQueue<>();
-        try (QueueWorker worker = client.work(queue).concurrency(16).handle(message -> {
+        try (QueueWorker _ = client.work(queue).concurrency(16).handle(message -> {
             int number = number(message);
             int key = number % keys;
             if (busy.put(key, true) != null) {
@@ -187,7 +186,7 @@ class QueueTest {
         ConcurrentLinkedQueue<Integer> seen = new ConcurrentLinkedQueue<>();
         ConcurrentLinkedQueue<String> wrong = new ConcurrentLinkedQueue<>();
         AtomicInteger most = new AtomicInteger();
-        try (QueueWorker worker = client.work(queue).concurrency(2).handleTogether(20, messages -> {
+        try (QueueWorker _ = client.work(queue).concurrency(2).handleTogether(20, messages -> {
             most.accumulateAndGet(messages.size(), Math::max);
             if (messages.size() > 20
                     || messages.stream().map(one -> number(one) % 50).distinct().count() < messages.size()) {
@@ -211,7 +210,7 @@ class QueueTest {
         AtomicInteger attempts = new AtomicInteger();
         CountDownLatch begun = new CountDownLatch(1);
         CountDownLatch end = new CountDownLatch(1);
-        try (QueueWorker worker = client.work(queue).handle(message -> {
+        try (QueueWorker _ = client.work(queue).handle(message -> {
             attempts.incrementAndGet();
             begun.countDown();
             end.await();
@@ -276,12 +275,12 @@ class QueueTest {
         }
         publish(client, topic, 0, 10, 1);
         ConcurrentLinkedQueue<Integer> seen = new ConcurrentLinkedQueue<>();
-        try (QueueWorker worker = client.work(queue).handle(message -> seen.add(number(message)))) {
+        try (QueueWorker _ = client.work(queue).handle(message -> seen.add(number(message)))) {
             await().atMost(SOON).until(() -> seen.size() == 10);
         }
         assertThat(sum(client, queue, QueueDescription.Partition::pending)).isEqualTo(1);
         millrace.clock().advance(Duration.ofDays(29));
-        try (QueueWorker worker = client.work(queue).handle(message -> seen.add(number(message)))) {
+        try (QueueWorker _ = client.work(queue).handle(message -> seen.add(number(message)))) {
             millrace.clock().advance(Duration.ofHours(1));
             assertThat(seen).hasSize(10);
             millrace.clock().advance(Duration.ofDays(1));
@@ -315,7 +314,7 @@ class QueueTest {
             }
         }
         ConcurrentLinkedQueue<Integer> seen = new ConcurrentLinkedQueue<>();
-        try (QueueWorker worker = client.work(queue).concurrency(1).handle(message -> seen.add(number(message)))) {
+        try (QueueWorker _ = client.work(queue).concurrency(1).handle(message -> seen.add(number(message)))) {
             awaitDone(client, queue, 40);
         }
         assertThat(seen.stream().filter(n -> n < 10)).isSorted();
@@ -345,7 +344,7 @@ class QueueTest {
                         .isEqualTo(6));
         assertThat(sum(client, queue, QueueDescription.Partition::pending)).isZero();
         ConcurrentLinkedQueue<Integer> seen = new ConcurrentLinkedQueue<>();
-        try (QueueWorker worker = client.work(queue).handle(message -> seen.add(number(message)))) {
+        try (QueueWorker _ = client.work(queue).handle(message -> seen.add(number(message)))) {
             publish(client, topic, 10, 12, 2);
             awaitDone(client, queue, 2);
             assertThat(client.queues().redrive(queue, Queues.Redrive.ALL)).isEqualTo(6);
@@ -387,7 +386,7 @@ class QueueTest {
         assertThat(sum(client, queue, QueueDescription.Partition::pending)).isEqualTo(10);
         assertThat(sum(client, queue, QueueDescription.Partition::dead)).isEqualTo(2_991);
         ConcurrentLinkedQueue<Integer> seen = new ConcurrentLinkedQueue<>();
-        try (QueueWorker worker = client.work(queue).handle(message -> seen.add(number(message)))) {
+        try (QueueWorker _ = client.work(queue).handle(message -> seen.add(number(message)))) {
             awaitDone(client, queue, 10);
         }
         assertThat(seen)
@@ -416,7 +415,7 @@ class QueueTest {
                 .isInstanceOf(InvalidRequestException.class);
         client.queues().create(queue, topic, true, FAST.withMaxFailures(2).withDeadLetterTopic(letters));
         publish(client, topic, 0, 100, 100);
-        try (QueueWorker worker = client.work(queue).concurrency(4).handle(message -> {
+        try (QueueWorker _ = client.work(queue).concurrency(4).handle(message -> {
             if (number(message) % 10 == 0) {
                 throw new IllegalStateException("no luck");
             }
@@ -427,7 +426,7 @@ class QueueTest {
         String second = millrace.name("letters");
         client.queues().create(second, letters, true, FAST);
         Map<Integer, Map<String, String>> seen = new ConcurrentHashMap<>();
-        try (QueueWorker worker = client.work(second).handle(message -> {
+        try (QueueWorker _ = client.work(second).handle(message -> {
             Map<String, String> headers = new ConcurrentHashMap<>();
             message.headers()
                     .forEach(header ->
@@ -457,7 +456,7 @@ class QueueTest {
         String queue = millrace.name("work");
         client.queues().create(queue, topic, true, FAST.withDeadLetterTopic(letters));
         publish(client, topic, 0, messages, 1);
-        try (QueueWorker worker = client.work(queue).handle(message -> {
+        try (QueueWorker _ = client.work(queue).handle(message -> {
             throw new PoisonException("never");
         })) {
             await().atMost(Duration.ofSeconds(90))
@@ -476,14 +475,14 @@ class QueueTest {
         publish(client, topic, 0, 100, 3);
         CountDownLatch enough = new CountDownLatch(10);
         ConcurrentLinkedQueue<Integer> seen = new ConcurrentLinkedQueue<>();
-        try (QueueWorker worker = client.work(queue).concurrency(3).handle(message -> {
+        try (QueueWorker _ = client.work(queue).concurrency(3).handle(message -> {
             seen.add(number(message));
             enough.countDown();
         })) {
             enough.await();
         }
         millrace.clock().advance(Duration.ofSeconds(10)); // the broker gives the worker up
-        try (QueueWorker worker = client.work(queue).concurrency(3).handle(message -> seen.add(number(message)))) {
+        try (QueueWorker _ = client.work(queue).concurrency(3).handle(message -> seen.add(number(message)))) {
             awaitDone(client, queue, 100);
         }
         assertThat(seen).hasSize(100).doesNotHaveDuplicates();

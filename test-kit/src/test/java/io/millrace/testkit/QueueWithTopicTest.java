@@ -104,7 +104,6 @@ class QueueWithTopicTest {
     }
 
     @Test
-    @SuppressWarnings("try") // the worker runs on threads of its own
     void aRefusalChangesNothing(Sandbox millrace, MillraceClient client) {
         String name = millrace.name("jobs");
         String other = millrace.name("other");
@@ -126,7 +125,7 @@ class QueueWithTopicTest {
         client.queues().delete(other, false);
 
         client.newProducer().send(ProducerRecord.of(name, new byte[1])).join();
-        try (QueueWorker worker = client.work(name).handle(message -> {
+        try (QueueWorker _ = client.work(name).handle(message -> {
             throw new PoisonException("never");
         })) {
             await().until(() -> client.queues().dead(name, 1).size() == 1);

@@ -173,7 +173,6 @@ class TurnedTimeTest {
 
     /** The leaps of the clock are much longer than the lease by then. */
     @Test
-    @SuppressWarnings("try")
     void aMessageThatBecomesDueIsHandledBeforeTheClockMovesOn(Sandbox millrace, MillraceClient client) {
         String topic = millrace.topic("jobs");
         String queue = millrace.name("work");
@@ -188,7 +187,7 @@ class TurnedTimeTest {
             producer.send(ProducerRecord.of(topic, new byte[1]).deliveredAfter(Duration.ofMinutes(30)))
                     .join();
         }
-        try (QueueWorker worker = client.work(queue).handle(message -> {
+        try (QueueWorker _ = client.work(queue).handle(message -> {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(200)); // the work
             handled.add("attempt " + message.attempt() + " after " + message.failures() + " failures");
             if (message.attempt() == 1) {

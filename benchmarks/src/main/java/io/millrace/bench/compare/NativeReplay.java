@@ -69,11 +69,10 @@ final class NativeReplay {
     }
 
     /** A new group with one worker reads the whole topic. The time runs from its first record. */
-    @SuppressWarnings("try")
     Map<String, Double> handle() {
         CompletableFuture<Map<String, Double>> done = new CompletableFuture<>();
         AtomicLong start = new AtomicLong();
-        try (Subscription subscription = client.subscribe(topic)
+        try (Subscription _ = client.subscribe(topic)
                 .group("bench-" + nanos.getAsLong())
                 .handle(record -> {
                     if (records == 0) {

@@ -50,7 +50,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Damages each object of a repository in turn. A restore is then exact, or names what is missing. */
 @Timeout(600)
 @FullStage
-@SuppressWarnings("try") // workers run until they are closed
 final class DamagedRepositoryTest {
     private static final List<String> TOPICS = List.of("jobs", "ledger", "moved", "prices");
     private static final TopicPartition MOVED = new TopicPartition("moved", 0);

@@ -40,7 +40,6 @@ import org.awaitility.core.ConditionFactory;
 import org.jspecify.annotations.Nullable;
 
 /** A cluster with every kind of state that a backup has. The golden backup has this content, so it only grows. */
-@SuppressWarnings("try") // workers run until they are closed
 final class ExampleCluster {
     static final ConditionFactory SOON =
             await().atMost(Duration.ofSeconds(90)).pollInSameThread().pollInterval(Duration.ofMillis(10));

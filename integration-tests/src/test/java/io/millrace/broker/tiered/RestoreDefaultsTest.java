@@ -123,7 +123,6 @@ class RestoreDefaultsTest {
     }
 
     @Test
-    @SuppressWarnings("try")
     void aReadOnlyTopicGetsItsGapOnceWhenItBecomesWritableAndItsCopyNone() {
         try (BackedUpBroker broker = start("broker")) {
             var admin = broker.client.admin();

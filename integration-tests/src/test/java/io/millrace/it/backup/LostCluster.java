@@ -87,7 +87,6 @@ public final class LostCluster implements AutoCloseable {
         }
     }
 
-    @SuppressWarnings("try") // the worker runs until it is closed
     private void populate(int recordsPerPartition) {
         for (String topic : topics) {
             brokers.createTopic(NewTopic.of(topic, TOPIC_PARTITIONS).replicatedBy(3));

@@ -65,12 +65,11 @@ final class OffloadedClusterIT {
         }
     }
 
-    @SuppressWarnings("try") // the worker only has to run
     private static void assertEveryBrokerSaysWhyAQueueWaits(TestCluster cluster, MillraceClient client, Path store)
             throws IOException {
         Path elsewhere = Files.move(store, store.resolveSibling("elsewhere"));
         client.queues().create("jobs", "history", true, QueueSettings.DEFAULT);
-        try (QueueWorker worker = client.work("jobs").handle(message -> {})) {
+        try (QueueWorker _ = client.work("jobs").handle(message -> {})) {
             awaitWaitReasons(cluster, reason -> reason.contains("object store"));
             Files.move(elsewhere, store);
             awaitWaitReasons(cluster, String::isEmpty);

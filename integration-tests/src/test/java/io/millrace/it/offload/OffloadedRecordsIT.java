@@ -210,7 +210,6 @@ final class OffloadedRecordsIT {
     }
 
     @Test
-    @SuppressWarnings("try") // the worker only has to run
     void anUnmountedStoreDelaysOnlyOffloadedRecordsAndNoQueueSkipsOne() throws IOException {
         OffloadedTopic topic = create("jobs");
         topic.write(0, 20, 10);
@@ -218,7 +217,7 @@ final class OffloadedRecordsIT {
         Queue<String> delivered = new ConcurrentLinkedQueue<>();
         Path elsewhere = Files.move(store, directory.resolve("elsewhere"));
         client.queues().create("jobs", "jobs", true, QueueSettings.DEFAULT.withMaxFailures(1));
-        try (QueueWorker worker = client.work("jobs").handle(message -> delivered.add(text(message.key())))) {
+        try (QueueWorker _ = client.work("jobs").handle(message -> delivered.add(text(message.key())))) {
             try {
                 topic.write(20, 25, 10);
                 assertThat(topic.read(20)).isEqualTo(topic.keys(20, 25));
@@ -285,7 +284,6 @@ final class OffloadedRecordsIT {
     }
 
     @Test
-    @SuppressWarnings("try") // the worker only has to run
     void aQueueWaitsForAMissingPackUntilItIsPutBackOrItsRecordsAreTrimmed() throws IOException {
         OffloadedTopic topic = create("waiting");
         for (int number = 0; number < 4; number++) {
@@ -299,7 +297,7 @@ final class OffloadedRecordsIT {
 
         Queue<String> delivered = new ConcurrentLinkedQueue<>();
         client.queues().create("waiting", "waiting", true, QueueSettings.DEFAULT);
-        try (QueueWorker worker = client.work("waiting").handle(message -> delivered.add(text(message.key())))) {
+        try (QueueWorker _ = client.work("waiting").handle(message -> delivered.add(text(message.key())))) {
             eventually("the first message").until(() -> !delivered.isEmpty());
             eventually("the cause")
                     .untilAsserted(() -> assertThat(

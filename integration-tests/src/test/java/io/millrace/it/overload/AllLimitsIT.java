@@ -209,7 +209,6 @@ final class AllLimitsIT {
         assertThat(error).isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE);
     }
 
-    @SuppressWarnings("try") // The loads run while they are open.
     private void flood() throws Exception {
         LoadTarget grpc = LoadTarget.open(broker.port("grpcPort"));
         LoadTarget kafka = LoadTarget.open(broker.port("kafkaPort"));
@@ -217,10 +216,10 @@ final class AllLimitsIT {
         try (var grpcClient = new GrpcLoad.RoundTrip(grpc);
                 var kafkaClient = new KafkaLoad.RoundTrip(kafka, USER);
                 var amqpClient = new AmqpLoad.RoundTrip(amqp, USER);
-                var first = new GrpcLoad(grpc, FLOODING_CLIENTS, longest);
-                var second = new HttpLoad(LoadTarget.open(broker.httpPort()), FLOODING_CLIENTS, longest);
-                var third = new KafkaLoad(kafka, USER, FLOODING_CLIENTS, longest);
-                var fourth = new AmqpLoad(amqp, USER, FLOODING_CLIENTS, longest)) {
+                var _ = new GrpcLoad(grpc, FLOODING_CLIENTS, longest);
+                var _ = new HttpLoad(LoadTarget.open(broker.httpPort()), FLOODING_CLIENTS, longest);
+                var _ = new KafkaLoad(kafka, USER, FLOODING_CLIENTS, longest);
+                var _ = new AmqpLoad(amqp, USER, FLOODING_CLIENTS, longest)) {
             long endNanos = System.nanoTime() + FLOOD.toNanos();
             soon().until(() -> {
                 grpcClient.run();

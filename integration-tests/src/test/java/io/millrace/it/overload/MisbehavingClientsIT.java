@@ -73,7 +73,6 @@ final class MisbehavingClientsIT {
         }
     }
 
-    @SuppressWarnings("try") // The loads run while they are open.
     private static void overload(ForkedBroker broker, String user, Function<Integer, LoadTarget> targets)
             throws Exception {
         LoadTarget grpc = targets.apply(broker.port("grpcPort"));
@@ -93,10 +92,10 @@ final class MisbehavingClientsIT {
                     "/livez", new HttpLoad.RoundTrip(http)::probe));
             runOnce(calls);
             Duration longest = TIME.plusMinutes(1);
-            try (var first = new GrpcLoad(grpc, CLIENTS, longest);
-                    var second = new HttpLoad(http, CLIENTS, longest);
-                    var third = new KafkaLoad(kafka, user, CLIENTS, longest);
-                    var fourth = new AmqpLoad(amqp, user, CLIENTS, longest)) {
+            try (var _ = new GrpcLoad(grpc, CLIENTS, longest);
+                    var _ = new HttpLoad(http, CLIENTS, longest);
+                    var _ = new KafkaLoad(kafka, user, CLIENTS, longest);
+                    var _ = new AmqpLoad(amqp, user, CLIENTS, longest)) {
                 measure("connecting", CONNECTING, calls);
                 measure("connected", TIME, calls);
             }

@@ -47,7 +47,6 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /** Clients of one tenant that write or read as fast as they can. Each has a thread, and its number selects its broker. */
-@SuppressWarnings("try") // workers run on their own threads
 public final class Traffic implements AutoCloseable {
     static final int RECORD_BYTES = 2_000;
 
@@ -252,7 +251,7 @@ public final class Traffic implements AutoCloseable {
     private void work(int number, LongAdder done) throws InterruptedException {
         try (MillraceClient client = tenant.connect(number, number % 2 == 1)) {
             client.queues().createIfAbsent("work-" + number, TOPIC, true, QueueSettings.DEFAULT);
-            try (QueueWorker worker = client.work("work-" + number)
+            try (QueueWorker _ = client.work("work-" + number)
                     .concurrency(64)
                     .handle(message -> delivered(message.attempt() > 1, done))) {
                 end.await();

@@ -81,10 +81,9 @@ class QueueWithoutReplicaIT {
     }
 
     /** Adds a dead message to a partition. */
-    @SuppressWarnings("try") // the worker only has to run
     private static void kill(MillraceClient client, int partition, int total) {
         try (Producer producer = client.newProducer();
-                QueueWorker worker = client.work(JOBS).handle(message -> {
+                QueueWorker _ = client.work(JOBS).handle(message -> {
                     throw new PoisonException("on purpose");
                 })) {
             producer.send(ProducerRecord.of(JOBS, new byte[1]).toPartition(partition))

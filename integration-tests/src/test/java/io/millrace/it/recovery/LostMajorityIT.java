@@ -433,12 +433,11 @@ final class LostMajorityIT {
                 .untilAsserted(() -> assertThat(read(client, "payments")).containsExactly("committed", "next"));
     }
 
-    @SuppressWarnings("try")
     private static void assertQueueDelivers(MillraceClient client, List<String> jobs) {
         assertThat(client.queues().describe("jobs").partitions().get(0).pending())
                 .isEqualTo(jobs.size());
         Set<String> handled = ConcurrentHashMap.newKeySet();
-        try (QueueWorker worker = client.work("jobs").handle(job -> handled.add(Records.text(job.value())))) {
+        try (QueueWorker _ = client.work("jobs").handle(job -> handled.add(Records.text(job.value())))) {
             await().atMost(PATIENCE).until(() -> handled.equals(Set.copyOf(jobs)));
         }
     }

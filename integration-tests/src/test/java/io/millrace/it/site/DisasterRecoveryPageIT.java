@@ -22,7 +22,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs the commands of the page "Disaster recovery and active-active", with other ports. */
 @Nightly
 @Timeout(400)
-@SuppressWarnings("try")
 class DisasterRecoveryPageIT {
     private static final Path PAGE = Path.of("../docs/operate/disaster-recovery.md");
     private static final Pattern COMMAND =

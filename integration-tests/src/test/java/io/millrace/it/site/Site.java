@@ -42,7 +42,6 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 
 /** A cluster that can be another one's source. It keeps its ports when it restarts. */
-@SuppressWarnings("try")
 abstract class Site implements AutoCloseable {
     final String name;
 
@@ -221,7 +220,7 @@ abstract class Site implements AutoCloseable {
     /** Returns the messages that a worker receives until the queue has no unfinished one. */
     List<String> drain(String queue) {
         Queue<String> delivered = new ConcurrentLinkedQueue<>();
-        try (QueueWorker worker = client().work(queue).handle(message -> delivered.add(text(message)))) {
+        try (QueueWorker _ = client().work(queue).handle(message -> delivered.add(text(message)))) {
             awaitPending(queue, 0);
         }
         return List.copyOf(delivered);

@@ -51,7 +51,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Moves topics between two Millrace brokers, as planned and after a loss. */
 @FullStage
 @Timeout(400)
-@SuppressWarnings("try")
 class TwoSitesIT {
     private static final int SWITCHES = TestSize.of(2, 4);
     private static final String TOPIC = "orders";
@@ -283,7 +282,7 @@ class TwoSitesIT {
         east.client().queues().create("jobs", TOPIC, true, QueueSettings.DEFAULT.withMaxFailures(7));
         east.write(List.of(Site.record(TOPIC, "delayed").deliveredAfter(Duration.ofHours(1))));
         east.write(TOPIC, "done", "dead", "retried");
-        try (QueueWorker worker = east.client().work("jobs").handle(TwoSitesIT::handle)) {
+        try (QueueWorker _ = east.client().work("jobs").handle(TwoSitesIT::handle)) {
             await().untilAsserted(() -> {
                 assertThat(east.client().queues().dead("jobs", 10)).hasSize(1);
                 assertThat(east.client().queues().returned("jobs", 10)).hasSize(2);
@@ -295,7 +294,7 @@ class TwoSitesIT {
         west.mirrors().create(east.everything());
         await().until(() -> west.client().queues().list().stream().anyMatch(queue -> !queue.inTransition()));
         Queue<String> delivered = new ConcurrentLinkedQueue<>();
-        try (QueueWorker worker = west.client().work("jobs").handle(message -> delivered.add(text(message)))) {
+        try (QueueWorker _ = west.client().work("jobs").handle(message -> delivered.add(text(message)))) {
             west.awaitCopy(east, TOPIC);
             assertThat(west.client().queues().explain("jobs").get(0).message()).contains("until its topic is promoted");
             assertThatThrownBy(() -> west.client().queues().purge("jobs", StartAt.end()))
@@ -361,7 +360,7 @@ class TwoSitesIT {
     /** Returns the messages that a worker receives until at least this number is acked. */
     private static List<String> work(Site site, String queue, int count) {
         Queue<String> delivered = new ConcurrentLinkedQueue<>();
-        try (QueueWorker worker = site.client().work(queue).handle(message -> delivered.add(text(message)))) {
+        try (QueueWorker _ = site.client().work(queue).handle(message -> delivered.add(text(message)))) {
             await().until(() -> site.client().queues().describe(queue).partitions().stream()
                             .mapToLong(QueueDescription.Partition::acked)
                             .sum()

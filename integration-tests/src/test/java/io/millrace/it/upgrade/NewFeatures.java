@@ -264,7 +264,6 @@ final class NewFeatures {
     }
 
     /** The ready jobs and the dead ones are delivered once. The acked ones and the delayed one are not. */
-    @SuppressWarnings("try") // the worker runs until it is closed
     private void workInTransactions() {
         admin.createTopic(NewTopic.of("results", 1));
         assertThat(client.queues()
@@ -276,7 +275,7 @@ final class NewFeatures {
                 .filter(number -> number % 5 == 0 || number >= StoredData.FIRST_READY_JOB)
                 .mapToObj(number -> "jobs-0-" + number)
                 .toList();
-        try (QueueWorker worker = client.work("jobs")
+        try (QueueWorker _ = client.work("jobs")
                 .handleInTransaction(
                         "worker", (transaction, job) -> transaction.send(ProducerRecord.of("results", job.value())))) {
             EVENTUALLY.untilAsserted(() ->

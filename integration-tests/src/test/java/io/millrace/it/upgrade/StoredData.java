@@ -43,7 +43,6 @@ record StoredData(Map<String, Object> state) {
     /** The last job. */
     static final int DELAYED_JOB = 29;
 
-    @SuppressWarnings("try") // the workers run until they are closed
     static StoredData create(UpgradedCluster cluster) {
         MillraceClient client = cluster.client;
         cluster.brokers.createTopic(NewTopic.of("orders", ORDERS.size()));
@@ -57,8 +56,8 @@ record StoredData(Map<String, Object> state) {
         client.queues().create("mail", "mail", true, once.withDeadLetterTopic("mail-dead"));
         write(client, new TopicPartition("jobs", 0), 0, FIRST_READY_JOB);
         write(client, new TopicPartition("mail", 0), 0, 3);
-        try (QueueWorker jobs = client.work("jobs").handle(job -> failIf(job.offset() % 5 == 0));
-                QueueWorker mail = client.work("mail").handle(letter -> failIf(true))) {
+        try (QueueWorker _ = client.work("jobs").handle(job -> failIf(job.offset() % 5 == 0));
+                QueueWorker _ = client.work("mail").handle(letter -> failIf(true))) {
             EVENTUALLY.until(
                     () -> client.queues().describe("jobs").partitions().get(0),
                     now -> now.acked() == 16 && now.dead() == 4);

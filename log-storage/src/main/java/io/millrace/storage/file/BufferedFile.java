@@ -68,7 +68,7 @@ final class BufferedFile implements LogFile {
         return total;
     }
 
-    @SuppressWarnings("ReferenceEquality") // compares identity on purpose
+    @SuppressWarnings("ReferenceEquality") // Another thread may have replaced the channel.
     private void reopen(FileChannel broken, ClosedChannelException cause) throws IOException {
         synchronized (reopening) {
             if (closed) {

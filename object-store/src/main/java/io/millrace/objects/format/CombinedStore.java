@@ -40,7 +40,7 @@ public final class CombinedStore implements ObjectStore {
         return locations.getOrDefault(id, own);
     }
 
-    @SuppressWarnings("ReferenceEquality") // compares identity on purpose
+    @SuppressWarnings("ReferenceEquality") // Only the store that this cluster owns may be changed.
     private ObjectStore writeTo(String key) {
         ObjectStore store = readFrom(key);
         if (store != own && !key.startsWith(repository(key) + "/locks/")) {

@@ -68,7 +68,7 @@ final class DeliveryChecker {
         return !reference.policy().isQuorum() && cancelled.contains(message.holder);
     }
 
-    @SuppressWarnings("ReferenceEquality") // compares identity on purpose
+    @SuppressWarnings("ReferenceEquality") // The model has one object for each consumer.
     Held delivered(ModelConsumer consumer, long offset, int attempt) {
         ModelMessage message = reference.message(offset);
         simulation.log(consumer, "receives", message, "attempt", attempt);

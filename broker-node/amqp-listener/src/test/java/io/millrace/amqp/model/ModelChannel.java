@@ -191,7 +191,7 @@ final class ModelChannel extends SimulatedConnection implements ModelClient {
                 .sum();
     }
 
-    @SuppressWarnings("ReferenceEquality") // compares identity on purpose
+    @SuppressWarnings("ReferenceEquality") // Reservation.NONE is a sentinel.
     private void receive(Receiver receiver, long tag, DeliveredMessage message, WriteListener listener) {
         Held held = receiver.queue()
                 .checker()

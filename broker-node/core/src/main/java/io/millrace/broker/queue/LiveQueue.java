@@ -229,7 +229,7 @@ final class LiveQueue {
     }
 
     /** Handles the end of a worker's stream. The worker may reconnect on another one. */
-    @SuppressWarnings("ReferenceEquality") // compares identity on purpose
+    @SuppressWarnings("ReferenceEquality") // A listener object stands for one stream.
     void left(Worker worker, WorkerListener line) {
         if (worker.line() == line && worker.isConnected()) {
             long lostNanos = thread.nanos();

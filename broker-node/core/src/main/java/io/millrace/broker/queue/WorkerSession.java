@@ -139,7 +139,7 @@ final class WorkerSession implements QueueDispatch.Session {
         run(new Call(task, fault -> {}));
     }
 
-    @SuppressWarnings("ReferenceEquality") // compares identity on purpose
+    @SuppressWarnings("ReferenceEquality") // A listener object stands for one stream.
     private void run(Call call) {
         thread.run(() -> {
             if (isClosed) {

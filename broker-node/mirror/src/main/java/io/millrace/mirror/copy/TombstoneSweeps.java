@@ -145,10 +145,9 @@ final class TombstoneSweeps {
                 && !Thread.currentThread().isInterrupted();
     }
 
-    @SuppressWarnings("try") // the rewrite only has to be open
     private void sweep(LedPartition partition, SourceLog source) throws InterruptedException {
         Rewrites rewrites = partition.log().place().shard().reassignments().rewrites();
-        try (Rewrites.Rewrite rewrite = rewrites.begin(partition.id()::equals)) {
+        try (Rewrites.Rewrite _ = rewrites.begin(partition.id()::equals)) {
             sweepWhileDue(partition, source);
         }
     }
@@ -203,11 +202,10 @@ final class TombstoneSweeps {
     }
 
     /** Returns whether the link has copied all offsets below {@code end}. After a failover, clients write those. */
-    @SuppressWarnings("try") // the watch only has to be open
     private boolean awaitEnd(LedPartition partition, long end, long deadlineNanos) throws InterruptedException {
         Place place = partition.log().place();
         Semaphore advanced = new Semaphore(0);
-        try (PartitionWatch watch = place.shard().watch(place.id(), advanced::release)) {
+        try (PartitionWatch _ = place.shard().watch(place.id(), advanced::release)) {
             do {
                 MirrorStatus status = place.shard().mirrors().status(place.id());
                 if (status.mode() != WriteMode.MIRROR || status.partition().logEnd() >= end) {

@@ -177,7 +177,6 @@ public final class InspectCommand implements Callable<Integer> {
         return (isDamaged ? ExitCode.DAMAGED : isNewer ? ExitCode.WRONG_DATA : ExitCode.STOPPED).number();
     }
 
-    @SuppressWarnings("try") // The records are also flushed if the export fails.
     private ExitCode export(Path root, Export options, SortedSet<Integer> shards, PrintWriter err) {
         OutputStream out = new BufferedOutputStream(records, 1 << 16);
         RecordExport reader = new RecordExport(
@@ -187,7 +186,8 @@ public final class InspectCommand implements Callable<Integer> {
                 options.format.writingTo(out),
                 err::println,
                 time);
-        try (Closeable flush = out::flush) {
+        // The records are also flushed if the export fails.
+        try (Closeable _ = out::flush) {
             boolean isWhole = reader.run(shards.stream()
                     .filter(id -> shard == null || shard.equals(id))
                     .toList());

@@ -225,9 +225,8 @@ public final class Evictor {
         }
 
         /** Returns whether it has made progress, and has reached a limit of the turn. */
-        @SuppressWarnings("try") // the rewrite only has to be open
         private boolean evictBeyondRetention() {
-            try (Rewrites.Rewrite rewrite = shard.reassignments().rewrites().begin(partition -> true)) {
+            try (Rewrites.Rewrite _ = shard.reassignments().rewrites().begin(partition -> true)) {
                 List<ExtentRow> due = beyondRetention();
                 long deadline = nanos.getAsLong() + READ_BACK_NANOS;
                 return evict(due, this::mayApplyRetention, deadline) > 0

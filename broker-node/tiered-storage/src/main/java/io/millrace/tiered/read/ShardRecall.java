@@ -308,9 +308,8 @@ final class ShardRecall {
     }
 
     /** Returns the size of the blocks that have become local. */
-    @SuppressWarnings("try") // The rewrite only has to be open.
     private long commit(Map<Wanted, ByteBuffer> downloaded) {
-        try (Rewrites.Rewrite rewrite = shard.reassignments().rewrites().begin(partition -> true)) {
+        try (Rewrites.Rewrite _ = shard.reassignments().rewrites().begin(partition -> true)) {
             requireNoVerification();
             List<Downloaded> recalled = downloaded.entrySet().stream()
                     .filter(one -> mayChange(one.getKey().partition()))

@@ -56,7 +56,7 @@ final class CallLink {
     }
 
     /** Returns the current connection. If there is none and {@code connects}, it opens one, or waits for one that is being opened. */
-    @SuppressWarnings("ReferenceEquality") // compares identity on purpose
+    @SuppressWarnings("ReferenceEquality") // Another thread may have replaced the connection attempt.
     OpenCalls connected(boolean connects) throws IOException {
         OpenCalls open = current;
         if (open != null && open.isUp()) {

@@ -49,7 +49,6 @@ public final class PinnedSweep {
      * @return number of records that were removed
      * @throws FaultException as {@link StoredBatches}
      */
-    @SuppressWarnings("try") // the rewrite only has to be open
     public long run(Predicate<PartitionId> isMoving) {
         if (!shard.leadership().leading()) {
             return 0;
@@ -58,7 +57,7 @@ public final class PinnedSweep {
         waiting.values().removeIf(until -> until - now <= 0);
         long records = 0;
         for (PartitionId partition : shard.starts().pinned()) {
-            try (Rewrites.Rewrite rewrite = shard.reassignments().rewrites().begin(partition::equals)) {
+            try (Rewrites.Rewrite _ = shard.reassignments().rewrites().begin(partition::equals)) {
                 if (!waiting.containsKey(partition) && !isMoving.test(partition)) {
                     records += sweep(partition, bytes -> pace.take(bytes) && !isMoving.test(partition));
                 }

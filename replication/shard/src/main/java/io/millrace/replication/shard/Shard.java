@@ -662,10 +662,9 @@ public final class Shard implements AutoCloseable {
      * Waits until a partition exists in this shard. Returns earlier if the timeout expires, the shard stops serving or
      * loses its leadership, or the thread is interrupted.
      */
-    @SuppressWarnings("try") // the watch only has to be open
     public void awaitPartition(PartitionId partition, long timeoutNanos) {
         CountDownLatch changed = new CountDownLatch(1);
-        try (PartitionWatch watch = watchers.add(partition, changed::countDown)) {
+        try (PartitionWatch _ = watchers.add(partition, changed::countDown)) {
             if (partition(partition) == null) {
                 var _ = changed.await(timeoutNanos, TimeUnit.NANOSECONDS);
             }

@@ -325,7 +325,6 @@ class FormatsTest {
         return all;
     }
 
-    @SuppressWarnings("try")
     private static Map<String, byte[]> golden(int version) throws IOException {
         Map<String, byte[]> all = new TreeMap<>();
         try (InputStream in = FormatsTest.class.getResourceAsStream("/golden/v" + version + "/state.txt")) {

@@ -31,7 +31,7 @@ public record Assignment(
     }
 
     /** Whether the worker can still take the record. The credit of a listener holds for one stream only. */
-    @SuppressWarnings("ReferenceEquality") // compares identity on purpose
+    @SuppressWarnings("ReferenceEquality") // A listener object stands for one stream.
     public boolean isWanted() {
         return worker.isConnected()
                 && (worker.line() == line || !worker.options().isListener());

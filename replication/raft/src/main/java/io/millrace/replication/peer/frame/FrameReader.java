@@ -74,7 +74,7 @@ public final class FrameReader extends ChannelInboundHandlerAdapter {
     }
 
     @Override
-    @SuppressWarnings("ReferenceEquality") // compares identity on purpose
+    @SuppressWarnings("ReferenceEquality") // Buffers compare their content in equals.
     public void channelRead(ChannelHandlerContext context, Object message) {
         ByteBuf in = (ByteBuf) message;
         if (closed || failed) {

@@ -33,7 +33,7 @@ public final class ReceiveBudget {
     }
 
     /** Removes a request from the queue. Returns false if it was already granted. */
-    @SuppressWarnings("ReferenceEquality") // compares identity on purpose
+    @SuppressWarnings("ReferenceEquality") // Equal requests are still different requests.
     synchronized boolean cancel(Wait wait) {
         return waiting.removeIf(each -> each == wait);
     }
