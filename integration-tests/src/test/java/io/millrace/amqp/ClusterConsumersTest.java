@@ -9,7 +9,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.Delivery;
-import io.millrace.broker.PreferredLeaders;
+import io.millrace.broker.fixture.PreferredLeaders;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.client.Millrace;

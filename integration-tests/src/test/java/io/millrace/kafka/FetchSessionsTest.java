@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.millrace.broker.FetchCall;
+import io.millrace.broker.fixture.FetchCall;
 import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;

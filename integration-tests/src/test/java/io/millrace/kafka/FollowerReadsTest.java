@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.millrace.broker.PreferredLeaders;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.fetch.Fetches;
+import io.millrace.broker.fixture.PreferredLeaders;
 import io.millrace.broker.fixture.Reassigner;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;

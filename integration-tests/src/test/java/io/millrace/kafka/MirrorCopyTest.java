@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.millrace.broker.PreferredLeaders;
 import io.millrace.broker.fixture.Failures;
+import io.millrace.broker.fixture.PreferredLeaders;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.client.Admin;
 import io.millrace.client.Millrace;

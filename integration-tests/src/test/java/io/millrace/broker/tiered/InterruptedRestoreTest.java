@@ -8,8 +8,8 @@ import static io.millrace.broker.tiered.RestoreClusterTest.restore;
 import static io.millrace.broker.tiered.RestoreTopicTest.assertRefused;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.broker.PreferredLeaders;
 import io.millrace.broker.fixture.Failures;
+import io.millrace.broker.fixture.PreferredLeaders;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.broker.metadata.image.Topic;

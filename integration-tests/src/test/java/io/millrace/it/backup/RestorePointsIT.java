@@ -6,8 +6,8 @@ import static io.millrace.it.backup.BackupSteps.EVENTUALLY;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.broker.PreferredLeaders;
 import io.millrace.broker.fixture.Failures;
+import io.millrace.broker.fixture.PreferredLeaders;
 import io.millrace.broker.fixture.Reassigner;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;

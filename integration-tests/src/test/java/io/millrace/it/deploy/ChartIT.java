@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
-import io.millrace.it.ManualPage;
+import io.millrace.it.manual.ManualPage;
 import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -4,7 +4,7 @@ import static io.millrace.it.deploy.Shell.quote;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
-import io.millrace.it.ManualPage;
+import io.millrace.it.manual.ManualPage;
 import io.millrace.testing.Deployment;
 import io.millrace.testing.Nightly;
 import java.nio.file.Path;

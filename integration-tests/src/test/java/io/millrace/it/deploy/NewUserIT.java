@@ -3,7 +3,7 @@ package io.millrace.it.deploy;
 import static io.millrace.it.deploy.Shell.quote;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.it.ManualPage;
+import io.millrace.it.manual.ManualPage;
 import io.millrace.testing.Deployment;
 import io.millrace.testing.Exclusive;
 import io.millrace.testing.Nightly;

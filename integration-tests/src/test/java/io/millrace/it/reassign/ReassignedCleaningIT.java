@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.millrace.broker.PreferredLeaders;
+import io.millrace.broker.fixture.PreferredLeaders;
 import io.millrace.broker.fixture.Reassigner;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.broker.metadata.replica.ScaleEntries;

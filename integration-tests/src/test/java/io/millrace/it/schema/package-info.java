@@ -1,0 +1,5 @@
+/** Tests of records with schemas. */
+@NullMarked
+package io.millrace.it.schema;
+
+import org.jspecify.annotations.NullMarked;
