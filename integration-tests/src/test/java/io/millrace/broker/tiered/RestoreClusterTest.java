@@ -20,20 +20,18 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** The restore of a whole cluster into a new one. */
 @Timeout(240)
 @FullStage
 class RestoreClusterTest {
-    /**
-     * Has a backup of each format, which every later release must restore. A new one needs a source with a seed that no
-     * {@code TestBroker} gets, or that broker would choose the same repository id.
-     */
+    /** Has a backup of each format, which every later release must restore. */
     private static final Path GOLDEN = Path.of("src/test/resources/golden");
 
     @TempDir
@@ -92,11 +90,15 @@ class RestoreClusterTest {
         }
     }
 
+    static IntStream formatsWithBackups() {
+        return IntStream.rangeClosed(3, Formats.NEWEST);
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {"backup-3", "backup-4"})
-    void restoresTheGoldenBackup(String name) throws IOException {
+    @MethodSource("formatsWithBackups")
+    void restoresTheGoldenBackup(int formats) throws IOException {
         Path store = directory.resolve("store");
-        copy(GOLDEN.resolve(name), store);
+        copy(GOLDEN.resolve("backup-" + formats), store);
         try (SecuredBroker target = start("target", store, 3)) {
             restore(target.admin().admin().backups(), Restore.cluster());
 
