@@ -1,6 +1,7 @@
 package io.millrace.broker.config;
 
 import io.millrace.broker.cluster.SecurityLevel;
+import io.millrace.error.ErrorCode;
 import io.millrace.management.BrokerDetails;
 import org.jspecify.annotations.Nullable;
 
@@ -80,11 +81,13 @@ public enum Security {
      */
     public void checkChosen(SecurityLevel level, boolean isLocal) {
         if (this == AUTO && !isLocal && level != SecurityLevel.ALL) {
-            throw Settings.SECURITY.refused("is auto, but other machines can reach this broker, and its data or its"
-                    + " cluster does not require logins. To keep full access for every client, set `security: "
-                    + (level == SecurityLevel.OPEN ? "off" : "brokers")
-                    + "`, also on each other broker before you restart or upgrade that one. To require logins, set"
-                    + " `security: on`; a cluster first needs the steps in docs/operate/security.md");
+            throw new ConfigException(
+                    ErrorCode.INVALID_CONFIG,
+                    "Other machines can reach this broker, but its data or its cluster does not require logins, and"
+                            + " the setting 'security' is auto. To keep full access for every client, set `security: "
+                            + (level == SecurityLevel.OPEN ? "off" : "brokers")
+                            + "`, also on each other broker before you restart or upgrade that one. To require logins,"
+                            + " set `security: on`; a cluster first needs the steps in docs/operate/security.md.");
         }
     }
 

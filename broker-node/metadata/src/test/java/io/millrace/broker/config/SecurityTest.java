@@ -65,7 +65,8 @@ class SecurityTest {
     void onlyAnExplicitSettingServesOtherMachinesWithoutLogins(SecurityLevel level, String setting) {
         assertThatExceptionOfType(ConfigException.class)
                 .isThrownBy(() -> Security.AUTO.checkChosen(level, false))
-                .withMessageContainingAll("security: " + setting, "security: on", "each other broker");
+                .withMessageContainingAll("security: " + setting, "security: on", "each other broker")
+                .withMessageEndingWith("docs/operate/security.md.");
         assertThatNoException().isThrownBy(() -> {
             Security.AUTO.checkChosen(level, true);
             Security.AUTO.checkChosen(SecurityLevel.ALL, false);
