@@ -12,6 +12,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -20,17 +21,19 @@ import java.util.List;
  */
 public class RebuildTable {
     public static void main(String[] args) throws SQLException {
-        boolean follows = args.length == 3 && args[2].equals("--follow");
-        if (args.length != 2 && !follows) {
-            System.err.println("Usage: RebuildTable TOPIC DATABASE_FILE [--follow]");
+        List<String> words = new ArrayList<>(List.of(args));
+        boolean follows = words.remove("--follow");
+        if (words.size() < 2 || words.size() > 3 || words.stream().anyMatch(word -> word.startsWith("--"))) {
+            System.err.println("Usage: RebuildTable TOPIC DATABASE_FILE [BROKERS] [--follow]");
             System.exit(2);
         }
-        String brokers = System.getenv().getOrDefault("MILLRACE_BOOTSTRAP", "localhost:7070");
-        try (Connection database = DriverManager.getConnection("jdbc:sqlite:" + args[1]);
+        String brokers =
+                words.size() == 3 ? words.get(2) : System.getenv().getOrDefault("MILLRACE_BOOTSTRAP", "localhost:7070");
+        try (Connection database = DriverManager.getConnection("jdbc:sqlite:" + words.get(1));
                 MillraceClient client = Millrace.connect(brokers);
                 Consumer consumer = client.newConsumer()) {
             String saved = prepare(database);
-            Replay replay = follows ? Replay.of(args[0]).follow() : Replay.of(args[0]);
+            Replay replay = follows ? Replay.of(words.getFirst()).follow() : Replay.of(words.getFirst());
             consumer.replay(saved.isEmpty() ? replay : replay.from(Bookmark.parse(saved)));
             do {
                 saved = copySome(consumer, database, saved);

@@ -10,7 +10,8 @@ import java.time.Duration;
 /** Prints three flights from an offset. */
 public class ReplayFlights {
     public static void main(String[] args) {
-        String brokers = System.getenv().getOrDefault("MILLRACE_BOOTSTRAP", "localhost:7070");
+        String brokers =
+                args.length > 0 ? args[0] : System.getenv().getOrDefault("MILLRACE_BOOTSTRAP", "localhost:7070");
         try (MillraceClient client = Millrace.connect(brokers);
                 Consumer consumer = client.newConsumer()) {
             consumer.replay(Replay.of("flights")

@@ -1,6 +1,6 @@
 // Prints the partition, offset and value of its share of a group's records. Start it several times.
 //
-//   node shared-group.js TOPIC GROUP
+//   node shared-group.js TOPIC GROUP [BROKERS]
 
 const { setTimeout: pause } = require('node:timers/promises');
 const { promisify } = require('node:util');
@@ -44,7 +44,7 @@ async function commit(positions, group, parts) {
 }
 
 /**
- * Is a member until the program stops or a commit fails.
+ * Reads as a member of the group until the program stops or a commit fails.
  * @param {string} broker
  * @param {string} topic
  * @param {string} group
@@ -72,9 +72,9 @@ async function consume(broker, topic, group) {
 
 /** @returns {Promise<void>} */
 async function main() {
-  const [topic, group] = process.argv.slice(2);
-  if (!group) throw new Error('Usage: node shared-group.js TOPIC GROUP');
-  const brokers = (process.env.MILLRACE_BOOTSTRAP ?? 'localhost:7070').split(',');
+  const [topic, group, bootstrap = process.env.MILLRACE_BOOTSTRAP ?? 'localhost:7070', extra] = process.argv.slice(2);
+  if (!group || extra) throw new Error('Usage: node shared-group.js TOPIC GROUP [BROKERS]');
+  const brokers = bootstrap.split(',');
   for (let attempt = 0; !isStopping; attempt++) {
     const broker = brokers[attempt % brokers.length];
     await consume(broker, topic, group).catch((/** @type {grpc.ServiceError} */ error) => {

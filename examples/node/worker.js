@@ -1,6 +1,6 @@
-// Works on a queue, until it is interrupted. Survives a change of leader, also in the middle of a message.
+// Processes a queue until it is interrupted. It survives a change of leader, also in the middle of a message.
 //
-//   node worker.js emails orders localhost:7070
+//   node worker.js QUEUE TOPIC [BROKERS]
 
 const { randomBytes } = require('node:crypto');
 const { setTimeout: pause } = require('node:timers/promises');
@@ -13,15 +13,18 @@ const { millrace } = grpc.loadPackageDefinition(
     { includeDirs: [__dirname], longs: Number, enums: String, defaults: true, oneofs: true },
   ),
 );
-const [queue, topic, bootstrap] = process.argv.slice(2);
+const [queue, topic, bootstrap = process.env.MILLRACE_BOOTSTRAP ?? 'localhost:7070', extra] = process.argv.slice(2);
+// Only the number of messages limits this worker, so it grants more bytes than any message has.
+const CREDIT = { credit: { messages: 1, bytes: 1 << 30 } };
 
-/** What this worker does. It may take as long as it must; an error has the message tried again. */
+/** Processes one message, which may take any time. If it throws, the queue retries the message. */
 async function send(message) {
   console.log(`sent ${message.value}`);
 }
 
 function client(Service, broker) {
-  return new Service(broker, grpc.credentials.createInsecure());
+  // Messages can exceed gRPC's default of 4 MiB.
+  return new Service(broker, grpc.credentials.createInsecure(), { 'grpc.max_receive_message_length': -1 });
 }
 
 function call(Service, broker, method, request = {}) {
@@ -35,7 +38,7 @@ function call(Service, broker, method, request = {}) {
   });
 }
 
-// A stream to every broker: each hands out the messages of the partitions that it leads, one at a time here.
+// The worker has a stream to every broker, because each delivers only the messages of the partitions that it leads.
 const session = randomBytes(16);
 const streams = new Map(); // by broker
 const inHand = new Set();
@@ -48,7 +51,7 @@ function connect(broker) {
   const stream = service.work();
   streams.set(broker, stream);
   stream.write({ hello: { queue, sessionId: session } });
-  stream.write({ credit: { messages: 1, bytes: 1 << 20 } });
+  stream.write(CREDIT);
   stream.on('data', ({ deliveries, settled }) => {
     for (const message of deliveries?.messages ?? []) work(broker, message);
     if (settled) answers.get(settled.id)?.(settled.results[0]);
@@ -76,14 +79,14 @@ async function work(broker, message) {
   }
   inHand.delete(message);
   await settle(message, outcome);
-  streams.get(broker).write({ credit: { messages: 1, bytes: message.value.length + 1 } });
+  streams.get(broker).write(CREDIT);
 }
 
-/** Says how a message ended, until the broker that leads its partition has heard it. */
+/** Sends the result of a message until the leader of its partition has answered. */
 async function settle(message, outcome) {
   const id = ++settlements;
   const heard = new Promise((resolve) => {
-    // Other brokers answer that they do not lead the partition: worth a retry. Without an error, or with the lease over, it is settled.
+    // The other brokers answer with a retryable error. Any other answer is final, including an expired lease.
     answers.set(id, (result) => (result.error?.retryable ? undefined : resolve(true)));
   });
   do {
@@ -92,16 +95,16 @@ async function settle(message, outcome) {
   answers.delete(id);
 }
 
-/** Tells every broker: the one that leads the partition acts on it. */
+/** Sends a settlement to every broker. Only the leader of the partition applies it. */
 function tell({ partition, offset, attempt }, outcome, id = 0) {
   for (const stream of streams.values()) {
     stream.write({ settle: { id, settlements: [{ partition, offset, attempt, ...outcome }] } });
   }
 }
 
-/** All brokers of the cluster, from the first that answers. */
+/** Returns the addresses of all brokers, from the first one that answers. */
 async function brokers() {
-  for (const broker of [bootstrap, ...streams.keys()]) {
+  for (const broker of [...bootstrap.split(','), ...streams.keys()]) {
     try {
       const cluster = await call(millrace.v1.AdminService, broker, 'describeCluster');
       return cluster.brokers.filter((one) => one.state !== 'removed').map(({ endpoint }) => `${endpoint.host}:${endpoint.port}`);
@@ -112,22 +115,26 @@ async function brokers() {
   return [];
 }
 
-/** Creates the queue, which begins with what is in the topic, unless there is one. */
+/** Creates the queue unless it exists. A new queue starts at the beginning of the topic. */
 async function create() {
-  for (;;) {
+  const known = bootstrap.split(',');
+  for (let attempt = 0; ; attempt++) {
+    const broker = known[attempt % known.length];
     try {
-      return await call(millrace.v1.QueueService, bootstrap, 'createQueue', { queue, topic, fromStart: true });
+      return await call(millrace.v1.QueueService, broker, 'createQueue', { queue, topic, fromStart: true });
     } catch (error) {
       if (error.code === grpc.status.ALREADY_EXISTS) return null;
       if (error.code !== grpc.status.UNAVAILABLE) throw error;
-      await pause(1_000); // This broker may not know a new topic yet.
+      console.error(`retrying after an error of ${broker}: ${error.details}`);
+      await pause(1_000);
     }
   }
 }
 
 async function main() {
+  if (!topic || extra) throw new Error('Usage: node worker.js QUEUE TOPIC [BROKERS]');
   await create();
-  // Every second the worker shows that it lives, and extends the leases of what it has in hand.
+  // Every second, the worker sends a ping and extends the leases of the messages that it is processing.
   for (let second = 0; ; second++) {
     if (second % 10 === 0) for (const broker of await brokers()) if (!streams.has(broker)) connect(broker);
     for (const stream of streams.values()) stream.write({ ping: { number: second + 1 } });
@@ -136,4 +143,7 @@ async function main() {
   }
 }
 
-main();
+main().catch((error) => {
+  console.error(error.message);
+  process.exit(1);
+});

@@ -1,8 +1,9 @@
 """Publishes orders, reads them all, and reads them for a group, which continues where it committed.
 
-python3 orders.py localhost:7070
+python3 orders.py [BROKERS]
 """
 
+import os
 import queue
 import sys
 import threading
@@ -23,7 +24,8 @@ from millrace.v1 import (
     produce_pb2_grpc,
 )
 
-channel = grpc.insecure_channel(sys.argv[1] if len(sys.argv) > 1 else "localhost:7070")
+brokers = sys.argv[1] if len(sys.argv) > 1 else os.environ.get("MILLRACE_BOOTSTRAP", "localhost:7070")
+channel = grpc.insecure_channel(brokers.split(",")[0])
 admin = admin_pb2_grpc.AdminServiceStub(channel)
 writing = produce_pb2_grpc.ProduceServiceStub(channel)
 reading = fetch_pb2_grpc.FetchServiceStub(channel)
@@ -117,10 +119,25 @@ class Producer:
 
 
 def read_all(topic: str) -> Iterator[fetch_pb2.SubscribedRecord]:
-    """All records of a topic, up to its present end."""
+    """Yields all records of a topic, up to its present end."""
     request = fetch_pb2.ReadRequest(base={"topic": topic}, to={"end": True})
     for message in reading.Read(request):
         yield from message.records
+
+
+def commit(request: group_pb2.CommitRequest) -> None:
+    """Commits positions. Parts whose leader is changing are retried for two minutes."""
+    deadline = time.monotonic() + 120
+    while True:
+        results = zip(request.parts, positions.Commit(request, timeout=30).results, strict=True)
+        failed = [(part, result.error) for part, result in results if result.HasField("error")]
+        if not failed:
+            return
+        for _, error in failed:
+            if not error.retryable or time.monotonic() > deadline:
+                raise RuntimeError(error.message)
+        request = group_pb2.CommitRequest(group=request.group, parts=[part for part, _ in failed])
+        time.sleep(0.2)
 
 
 def read(topic: str, group: str, handle: Callable[[Sequence[fetch_pb2.SubscribedRecord]], bool]) -> None:
@@ -131,10 +148,7 @@ def read(topic: str, group: str, handle: Callable[[Sequence[fetch_pb2.Subscribed
         if not message.positions:  # The first response and the heartbeats have nothing to commit.
             continue
         go_on = handle(message.records)
-        commit = group_pb2.CommitRequest(group=group, parts=message.positions)
-        for result in positions.Commit(commit, timeout=30).results:
-            if result.HasField("error"):
-                raise RuntimeError(result.error.message)
+        commit(group_pb2.CommitRequest(group=group, parts=message.positions))
         if not go_on:
             stream.cancel()
             return
@@ -162,4 +176,7 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    main()
+    try:
+        main()
+    except grpc.RpcError as failure:
+        sys.exit(f"{failure.code().name}: {failure.details()}")

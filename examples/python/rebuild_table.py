@@ -52,14 +52,15 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("topic")
     parser.add_argument("database_file")
+    parser.add_argument("brokers", nargs="?", default=os.environ.get("MILLRACE_BOOTSTRAP", "localhost:7070"))
     parser.add_argument("--follow", action="store_true", help="continue with new records")
-    arguments = parser.parse_args()
+    arguments = parser.parse_intermixed_args()
 
     database = sqlite3.connect(arguments.database_file)
     database.execute("PRAGMA journal_mode = WAL")
     database.execute("CREATE TABLE IF NOT EXISTS events (partition_id, record_offset, key, value)")
     database.execute("CREATE TABLE IF NOT EXISTS bookmark AS SELECT '' AS text")
-    for broker in itertools.cycle(os.environ.get("MILLRACE_BOOTSTRAP", "localhost:7070").split(",")):
+    for broker in itertools.cycle(arguments.brokers.split(",")):
         try:
             with grpc.insecure_channel(broker, OPTIONS) as channel:
                 return copy(channel, database, arguments.topic, arguments.follow)

@@ -34,7 +34,7 @@ def commit(channel: grpc.Channel, request: group_pb2.CommitRequest) -> bool:
 
 
 def consume(channel: grpc.Channel, topic: str, group: str, stopping: threading.Event) -> None:
-    """Is a member until the program stops or a commit fails. Closing the channel leaves the group."""
+    """Reads as a member until the program stops or a commit fails. Closing the channel leaves the group."""
     request = fetch_pb2.ReadRequest(base={"topic": topic, "group": group}, shared=True)
     for response in fetch_pb2_grpc.FetchServiceStub(channel).Read(request):
         for warning in response.warnings:
@@ -51,13 +51,14 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("topic")
     parser.add_argument("group")
+    parser.add_argument("brokers", nargs="?", default=os.environ.get("MILLRACE_BOOTSTRAP", "localhost:7070"))
     arguments = parser.parse_args()
 
     # The program stops after the next response, so that no processed record stays uncommitted.
     stopping = threading.Event()
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, lambda *_: stopping.set())
-    for broker in itertools.cycle(os.environ.get("MILLRACE_BOOTSTRAP", "localhost:7070").split(",")):
+    for broker in itertools.cycle(arguments.brokers.split(",")):
         try:
             with grpc.insecure_channel(broker, OPTIONS) as channel:
                 consume(channel, arguments.topic, arguments.group, stopping)

@@ -1,8 +1,8 @@
-"""Works on a queue, until it is interrupted. Survives a change of leader, also in the middle of a message.
+"""Processes a queue until it is interrupted. It survives a change of leader, also in the middle of a message."""
 
-python3 worker.py emails orders localhost:7070
-"""
-
+import argparse
+import itertools
+import os
 import queue
 import sys
 import threading
@@ -13,9 +13,14 @@ from collections.abc import Callable
 import grpc
 from millrace.v1 import admin_pb2, admin_pb2_grpc, queue_pb2, queue_pb2_grpc
 
+# Only the number of messages limits this worker, so it grants more bytes than any message has.
+CREDIT = queue_pb2.WorkRequest(credit={"messages": 1, "bytes": 1 << 30})
+# Messages can exceed gRPC's default of 4 MiB.
+OPTIONS = [("grpc.max_receive_message_length", -1)]
+
 
 class Worker:
-    """Keeps a stream to every broker, which hands out messages of the partitions that it leads, here one at a time."""
+    """Keeps a stream to every broker, because each delivers only the messages of the partitions that it leads."""
 
     def __init__(self, name: str, handle: Callable[[queue_pb2.QueueMessage], None]) -> None:
         self.name = name
@@ -37,14 +42,14 @@ class Worker:
         while True:
             outbox = self.outboxes[broker] = queue.SimpleQueue()
             outbox.put(queue_pb2.WorkRequest(hello={"queue": self.name, "session_id": self.session}))
-            outbox.put(queue_pb2.WorkRequest(credit={"messages": 1, "bytes": 1 << 20}))
+            outbox.put(CREDIT)
             try:
-                with grpc.insecure_channel(broker) as channel:
+                with grpc.insecure_channel(broker, OPTIONS) as channel:
                     for response in queue_pb2_grpc.QueueServiceStub(channel).Work(iter(outbox.get, None)):
                         for message in response.deliveries.messages:
                             threading.Thread(target=self.work, args=(broker, message), daemon=True).start()
                         heard = self.unheard.get(response.settled.id)
-                        # Settled, or the lease is over. Brokers that do not lead the partition answer `retryable`.
+                        # Only the leader's answer is final. The other brokers answer with a retryable error.
                         if heard and not response.settled.results[0].error.retryable:
                             heard.set()
             except grpc.RpcError as error:
@@ -58,14 +63,14 @@ class Worker:
         try:
             self.handle(message)
             outcome = {"settle_as": queue_pb2.ACK}
-        except Exception as error:  # The queue has it tried again after a pause.
+        except Exception as error:  # The queue retries the message after a pause.
             outcome = {"settle_as": queue_pb2.RETRY, "reason": str(error)}
         self.in_hand.pop(place, None)
         self.settle(message, outcome)
-        self.outboxes[broker].put(queue_pb2.WorkRequest(credit={"messages": 1, "bytes": len(message.value) + 1}))
+        self.outboxes[broker].put(CREDIT)
 
     def settle(self, message: queue_pb2.QueueMessage, outcome: dict) -> None:
-        """Says how a message ended, until the broker that leads its partition has heard it."""
+        """Sends the result of a message until the leader of its partition has answered."""
         with self.lock:
             self.settlements += 1
             number = self.settlements
@@ -76,17 +81,17 @@ class Worker:
         del self.unheard[number]
 
     def tell(self, message: queue_pb2.QueueMessage, outcome: dict, number: int = 0) -> None:
-        """Tells every broker: the one that leads the partition acts on it."""
+        """Sends a settlement to every broker. Only the leader of the partition applies it."""
         lease = {"partition": message.partition, "offset": message.offset, "attempt": message.attempt}
         request = queue_pb2.WorkRequest(settle={"id": number, "settlements": [lease | outcome]})
         for outbox in list(self.outboxes.values()):
             outbox.put(request)
 
-    def run(self, bootstrap: str) -> None:
-        """Shows every second that the worker lives, and extends the leases of what it has in hand."""
+    def run(self, bootstrap: list[str]) -> None:
+        """Sends a ping every second, and extends the leases of the messages that are being processed."""
         for second in range(sys.maxsize):
             if second % 10 == 0:
-                for broker in brokers([bootstrap, *self.outboxes]):
+                for broker in brokers([*bootstrap, *self.outboxes]):
                     self.connect(broker)
             for outbox in list(self.outboxes.values()):
                 outbox.put(queue_pb2.WorkRequest(ping={"number": second + 1}))
@@ -96,7 +101,7 @@ class Worker:
 
 
 def brokers(known: list[str]) -> list[str]:
-    """All brokers of the cluster, from the first that answers."""
+    """Returns the addresses of all brokers, from the first one that answers."""
     for broker in known:
         with grpc.insecure_channel(broker) as channel:
             try:
@@ -108,11 +113,11 @@ def brokers(known: list[str]) -> list[str]:
     return []
 
 
-def create(name: str, topic: str, bootstrap: str) -> None:
-    """Creates a queue that begins with what is in the topic, unless there is one."""
+def create(name: str, topic: str, bootstrap: list[str]) -> None:
+    """Creates the queue unless it exists. A new queue starts at the beginning of the topic."""
     request = queue_pb2.CreateQueueRequest(queue=name, topic=topic, from_start=True)
-    with grpc.insecure_channel(bootstrap) as channel:
-        while True:
+    for broker in itertools.cycle(bootstrap):
+        with grpc.insecure_channel(broker) as channel:
             try:
                 queue_pb2_grpc.QueueServiceStub(channel).CreateQueue(request, timeout=30)
                 return
@@ -120,16 +125,30 @@ def create(name: str, topic: str, bootstrap: str) -> None:
                 if error.code() == grpc.StatusCode.ALREADY_EXISTS:
                     return
                 if error.code() != grpc.StatusCode.UNAVAILABLE:
-                    raise
-                time.sleep(1)  # This broker may not know a new topic yet.
+                    sys.exit(f"{error.code().name}: {error.details()}")
+                print(f"retrying after an error of {broker}: {error.details()}", file=sys.stderr)
+        time.sleep(1)
 
 
 def send(message: queue_pb2.QueueMessage) -> None:
-    """What this worker does. It may take as long as it must; an exception has the message tried again."""
+    """Processes one message, which may take any time. If it raises an exception, the queue retries the message."""
     print(f"sent {message.value.decode()}", flush=True)
 
 
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("queue")
+    parser.add_argument("topic")
+    parser.add_argument("brokers", nargs="?", default=os.environ.get("MILLRACE_BOOTSTRAP", "localhost:7070"))
+    arguments = parser.parse_args()
+
+    bootstrap = arguments.brokers.split(",")
+    try:
+        create(arguments.queue, arguments.topic, bootstrap)
+        Worker(arguments.queue, send).run(bootstrap)
+    except KeyboardInterrupt:
+        sys.exit(130)
+
+
 if __name__ == "__main__":
-    queue_name, topic_name, first_broker = sys.argv[1:]
-    create(queue_name, topic_name, first_broker)
-    Worker(queue_name, send).run(first_broker)
+    main()
