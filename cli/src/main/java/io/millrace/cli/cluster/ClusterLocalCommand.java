@@ -18,9 +18,9 @@ import picocli.CommandLine.Option;
 @Command(
         name = "local",
         header = "Run a small test cluster on this machine.",
-        description = "Starts several broker processes as one cluster and prints their output, prefixed with"
-                + " the broker ID. Press Ctrl-C to stop them. For testing only: the brokers share one"
-                + " machine and one disk.",
+        description = "Starts several broker processes as one cluster and prints their warnings, prefixed with"
+                + " the broker ID. Set MILLRACE_LOG_LEVEL=INFO for their full logs. Press Ctrl-C to stop them."
+                + " For testing only: the brokers share one machine and one disk.",
         footer = {
             "",
             "Examples:",

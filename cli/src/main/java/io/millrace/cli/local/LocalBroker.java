@@ -125,6 +125,8 @@ final class LocalBroker {
         Map<String, String> environment = builder.environment();
         environment.put("MILLRACE_NO_BUILD", "1");
         environment.putIfAbsent("MILLRACE_HEAP", HEAP);
+        // The full logs of several brokers would bury the lines that the user needs.
+        environment.putIfAbsent("MILLRACE_LOG_LEVEL", "WARN");
         builder.redirectErrorStream(true);
         builder.redirectInput(ProcessBuilder.Redirect.from(new File("/dev/null")));
         Process started;
@@ -199,7 +201,8 @@ final class LocalBroker {
         synchronized (this) {
             isStopping = true;
             if (process != null) {
-                process.destroy();
+                // Process.destroy would also close the output, which is still being read.
+                process.toHandle().destroy();
             }
         }
     }

@@ -98,6 +98,7 @@ public final class LocalCluster {
 
     /** Runs until {@link #stop}, or until the last broker has ended by itself; returns false in the latter case. */
     public boolean run() throws IOException, InterruptedException {
+        say("Starting the cluster. Press Ctrl-C to stop it.");
         for (LocalBroker broker : brokers) {
             broker.start();
         }
