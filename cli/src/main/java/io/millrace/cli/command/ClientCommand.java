@@ -15,7 +15,14 @@ public abstract class ClientCommand extends TerminalCommand {
         try {
             check();
             try (MillraceClient client = connection.open(terminal)) {
-                code = run(client);
+                UnreachableNotice notice =
+                        new UnreachableNotice(terminal, client.config().bootstrap());
+                notice.start();
+                try {
+                    code = run(client);
+                } finally {
+                    notice.cancel();
+                }
                 return code.number();
             }
         } finally {
