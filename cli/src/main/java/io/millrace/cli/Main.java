@@ -134,12 +134,36 @@ public final class Main {
         }
     }
 
-    private static int usage(Terminal terminal, ParameterException error) {
-        terminal.err().println(terminal.errStyle().bad("millrace: ") + error.getMessage());
+    private static int usage(Terminal terminal, ParameterException reported) {
+        ParameterException error = firstMistake(reported);
+        terminal.err().println(terminal.errStyle().bad("millrace: ") + describe(error));
         UnmatchedArgumentException.printSuggestions(error, terminal.err());
         terminal.err()
                 .println("Run '" + error.getCommandLine().getCommandSpec().qualifiedName() + " --help' for usage.");
         return ExitCode.USAGE.number();
+    }
+
+    /** The parser reports the innermost command first, but in {@code create topic t} the mistake is the first word. */
+    private static ParameterException firstMistake(ParameterException reported) {
+        ParameterException first = reported;
+        for (CommandLine outer = reported.getCommandLine().getParent(); outer != null; outer = outer.getParent()) {
+            if (!outer.getUnmatchedArguments().isEmpty()) {
+                first = new UnmatchedArgumentException(outer, outer.getUnmatchedArguments());
+            }
+        }
+        return first;
+    }
+
+    private static String describe(ParameterException error) {
+        if (!(error instanceof UnmatchedArgumentException unmatched)
+                || unmatched.getUnmatched().isEmpty()) {
+            return String.valueOf(error.getMessage());
+        }
+        String word = " '" + unmatched.getUnmatched().getFirst() + "'";
+        if (unmatched.isUnknownOption()) {
+            return "unknown option" + word;
+        }
+        return (error.getCommandLine().getSubcommands().isEmpty() ? "unexpected argument" : "unknown command") + word;
     }
 
     private static int failure(Terminal terminal, RootCommand root, Exception error, @Nullable ParseResult parsed) {

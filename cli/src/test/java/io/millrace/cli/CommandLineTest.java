@@ -154,6 +154,11 @@ class CommandLineTest {
             value = {
                 "                                                    | Usage: millrace",
                 "prodce                                              | Did you mean: millrace produce",
+                "prodce t                                            | unknown command 'prodce'",
+                "create topic t                                      | unknown command 'create'",
+                "topic craete t                                      | unknown command 'craete'",
+                "topic describe t u                                  | unexpected argument 'u'",
+                "consume t --form json                               | unknown option '--form'",
                 "topic                                               | missing subcommand: expected create, list",
                 "group                                               | expected list, describe, explain, positions,"
                         + " reset, pause, resume, export, import or delete",

@@ -34,7 +34,7 @@ import picocli.CommandLine.Command;
 
 /** The broker's process. Only this class uses the real clock, randomness and exit. */
 @Command(
-        name = "millrace-broker",
+        name = "millrace",
         description = "Run, inspect or recover a Millrace broker.",
         mixinStandardHelpOptions = true)
 public final class Main {

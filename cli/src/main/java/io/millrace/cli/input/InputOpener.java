@@ -84,7 +84,8 @@ public record InputOpener(
         }
         Opened opened = new InputOpener(format, template, new ExportParser(template), null, ExportParser.MAX_LINE_BYTES)
                 .json(file, file.content().examine(JsonForm::of));
-        return new Opened(opened.reader(), opened.parser(), "an export; its records are restored whole");
+        return new Opened(
+                opened.reader(), opened.parser(), "an export; each record keeps its key, headers and timestamp");
     }
 
     private static @Nullable Boolean beginsAsJson(byte[] head, boolean isAll) {
