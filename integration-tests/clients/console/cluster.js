@@ -3,6 +3,7 @@
 //
 //   node cluster.js http://localhost:7071 /tmp/pictures
 
+import assert from 'node:assert/strict';
 import { createInterface } from 'node:readline';
 import { base64, buttonIn, call, fill, go, inspect, inspectAll, onPage, row, until, withBrowser } from './support.js';
 
@@ -51,8 +52,9 @@ async function loseBroker(page) {
   await page.getByText('This list lacks broker 3').waitFor();
   await go(page, '#/broker/3');
   await buttonIn(page, 'Drain').click();
-  await buttonIn(page.getByRole('dialog'), 'Drain').click();
-  await page.getByRole('dialog').getByRole('alert').waitFor(); // no other broker can take its replicas
+  // No other broker can take its replicas, and the dry run says so before the confirmation.
+  await page.getByRole('dialog').getByRole('alert').waitFor();
+  assert.ok(await buttonIn(page.getByRole('dialog'), 'Drain').isDisabled());
   await inspect(page, 'down-drain');
 }
 

@@ -25,6 +25,8 @@ import io.millrace.v1.BrokerChange;
 import io.millrace.v1.ChangeBrokerRequest;
 import io.millrace.v1.DescribeClusterResponse;
 import io.millrace.v1.ErrorCode;
+import io.millrace.v1.PlanChangeRequest;
+import io.millrace.v1.PolicyServiceGrpc;
 import io.millrace.v1.ReplicaDescription;
 import io.millrace.v1.SetReplicationRequest;
 import io.millrace.v1.ShardDescription;
@@ -51,6 +53,16 @@ final class PlacementTest {
     @TempDir
     Path directory;
 
+    private static List<String> plan(TestCluster cluster, BrokerChange change, int broker) {
+        return PolicyServiceGrpc.newBlockingStub(cluster.broker(broker).channel())
+                .planChange(PlanChangeRequest.newBuilder()
+                        .setChangeBroker(ChangeBrokerRequest.newBuilder()
+                                .setChange(change)
+                                .setBroker(broker))
+                        .build())
+                .getEffectsList();
+    }
+
     private static ErrorCode refusal(TestCluster cluster, int at, BrokerChange change, int broker) {
         StatusRuntimeException refused =
                 catchThrowableOfType(StatusRuntimeException.class, () -> change(cluster, at, change, broker, 0));
@@ -76,6 +88,9 @@ final class PlacementTest {
             TopicDescription topic = cluster.broker(1).createTopic("flights", 3);
             try (SteadyWriter writer = new SteadyWriter(cluster, topic)) {
                 cluster.join(4);
+                assertThat(plan(cluster, BrokerChange.ADD, 4))
+                        .containsExactly("Adds 1 shard.", "Moves replicas of 2 shards.");
+                assertThat(cluster.describe(4).getMovesList()).isEmpty();
                 assertThat(change(cluster, 4, BrokerChange.ADD, 4, 0)).hasSize(3);
                 assertThat(refusal(cluster, 2, BrokerChange.REMOVE, 4)).isEqualTo(ErrorCode.BROKER_NOT_EMPTY);
                 awaitInPlace(cluster, 2);
@@ -88,6 +103,8 @@ final class PlacementTest {
                         .hasSize(3);
                 cluster.awaitReady();
 
+                assertThat(plan(cluster, BrokerChange.DRAIN, 4))
+                        .contains("Drains broker 4.", "Moves replicas of 3 shards.");
                 assertThat(change(cluster, 1, BrokerChange.DRAIN, 2, 0)).isNotEmpty();
                 awaitInPlace(cluster, 1);
                 assertThat(carriers(cluster.describe(1))).containsExactly(1, 3, 4);

@@ -6,6 +6,7 @@ import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.load.LoadSurvey;
 import io.millrace.broker.metadata.image.BrokerEntry;
+import io.millrace.broker.metadata.replica.MetadataCopy;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.replica.PlacementUpdate;
 import io.millrace.broker.ops.BrokerStatus;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -32,10 +34,16 @@ import java.util.function.Predicate;
  *
  * @param addShards adds the shards that the present number of brokers calls for
  */
-public record BrokerChanges(MetadataShard metadata, ClusterHealth health, LoadSurvey survey, Runnable addShards) {
+public record BrokerChanges(
+        MetadataShard metadata, ClusterHealth health, LoadSurvey survey, Consumer<MetadataShard> addShards) {
     /** Returns the same changes, which query the brokers in this way. A change queries them up to four times. */
     public BrokerChanges with(ClusterHealth queries) {
         return new BrokerChanges(metadata, queries, survey, addShards);
+    }
+
+    /** Returns the changes for a dry run. */
+    public BrokerChanges on(MetadataCopy copy) {
+        return new BrokerChanges(copy.shard(), health, survey, addShards);
     }
 
     /**
@@ -53,7 +61,7 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health, LoadSu
         if (isDown(broker)) {
             return List.of(); // the balancer gives it its share when it runs
         }
-        addShards.run();
+        addShards.accept(metadata);
         PlacementUpdate evened = update(rules -> rules.even(capacity(Set.of(broker))));
         return Move.between(added.result(), evened.result());
     }

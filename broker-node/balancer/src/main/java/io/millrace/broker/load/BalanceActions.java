@@ -27,7 +27,7 @@ public record BalanceActions(MetadataShard metadata) {
     }
 
     private void execute(ClusterImage image, Action action) {
-        LOG.info("Starting balancing step {}", action);
+        metadata.changeLog(LOG).info("Starting balancing step {}", action);
         ScaleEntries scale = metadata.scale();
         if (action instanceof Action.AddShard add) {
             scale.addShard(add.shard(), add.replicas());

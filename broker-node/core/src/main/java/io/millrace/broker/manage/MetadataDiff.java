@@ -9,6 +9,7 @@ import io.millrace.broker.access.Token;
 import io.millrace.broker.metadata.exchange.BindingEntry;
 import io.millrace.broker.metadata.exchange.ExchangeEntry;
 import io.millrace.broker.metadata.exchange.ExchangeSet;
+import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.policy.PolicySet;
@@ -16,6 +17,7 @@ import io.millrace.broker.metadata.policy.StoredPolicy;
 import io.millrace.broker.metadata.quota.QuotaKey;
 import io.millrace.broker.metadata.quota.QuotaKind;
 import io.millrace.broker.name.Namespace;
+import io.millrace.broker.placement.Move;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -55,6 +57,7 @@ public final class MetadataDiff {
         }
         diff.access(nowMillis);
         diff.quotas();
+        diff.brokers();
         return List.copyOf(diff.sentences);
     }
 
@@ -191,6 +194,37 @@ public final class MetadataDiff {
                 + (key.entity().isDefault()
                         ? "each " + type
                         : type + " " + key.entity().name());
+    }
+
+    private void brokers() {
+        for (BrokerEntry broker : after.brokers().values()) {
+            BrokerEntry earlier = before.brokers().get(broker.id());
+            if (earlier != null && earlier.state() != broker.state()) {
+                sentences.add(
+                        switch (broker.state()) {
+                            case ACTIVE -> "Reactivates broker " + broker.id() + ".";
+                            case DRAINING -> "Drains broker " + broker.id() + ".";
+                            case REMOVED -> "Removes broker " + broker.id() + " from the cluster.";
+                        });
+            }
+            if (earlier != null && earlier.certificatesSinceMillis() != broker.certificatesSinceMillis()) {
+                sentences.add("Revokes the earlier certificates of broker " + broker.id() + ".");
+            }
+        }
+        int added = after.shards().size() - before.shards().size();
+        int moved = Move.between(before, after).size() - added;
+        int changed = Maps.difference(before.shards(), after.shards())
+                .entriesDiffering()
+                .size();
+        countShards("Adds ", added);
+        countShards("Moves replicas of ", moved);
+        countShards("Changes only the preferred leader of ", changed - moved);
+    }
+
+    private void countShards(String verb, int count) {
+        if (count > 0) {
+            sentences.add(verb + Phrases.count(count, "shard") + ".");
+        }
     }
 
     private <T> void compare(String noun, Set<T> earlier, Set<T> later, Function<T, String> phrase) {

@@ -48,13 +48,13 @@ public record BalanceParts(BalanceAdmin admin, BrokerChanges brokerChanges) {
         new LocalLoad(core.partitions(), built.reassignments()::progress, disk, timing, host.nanos())
                 .register(role.router().handlers(), balancer);
         tasks.every("balancer", BalanceLoop.TICK, balancer.task(BalanceLoop::tick));
-        BalanceActions requested = new BalanceActions(core.metadata());
         return new BalanceParts(
                 new BalanceAdmin(core.metadata(), core.partitions(), survey),
                 new BrokerChanges(
                         core.metadata(),
                         health,
                         survey,
-                        () -> requested.addShards(count, health.look().reachable())));
+                        metadata -> new BalanceActions(metadata)
+                                .addShards(count, health.look().reachable())));
     }
 }

@@ -1,6 +1,7 @@
 package io.millrace.broker.rpc.admin;
 
 import com.google.common.collect.Comparators;
+import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.admin.BrokerChanges;
@@ -12,6 +13,7 @@ import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.metadata.replica.MetadataCopy;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.ops.BrokerStatus;
@@ -131,24 +133,29 @@ public final class ClusterCalls {
     }
 
     ChangeBrokerResponse changeBroker(ChangeBrokerRequest request) {
-        List<Move> moves = change(request);
+        List<Move> moves = change(changes(), Callers.current(), request);
         ChangeBrokerResponse.Builder response = ChangeBrokerResponse.newBuilder();
         moves.forEach(move -> response.addMoves(description(move)));
         return response.build();
     }
 
-    private List<Move> change(ChangeBrokerRequest request) {
+    /** Makes the change on the copy of a dry run. */
+    public void plan(Caller caller, ChangeBrokerRequest request, MetadataCopy copy) {
+        var _ = change(changes().on(copy), caller, request);
+    }
+
+    private static List<Move> change(BrokerChanges changes, Caller caller, ChangeBrokerRequest request) {
         int broker = request.getBroker();
         return switch (request.getChange()) {
-            case ADD -> changes().add(Callers.current(), broker);
-            case DRAIN -> changes().drain(Callers.current(), broker);
-            case REPLACE -> changes().replace(Callers.current(), broker, request.getSuccessor());
+            case ADD -> changes.add(caller, broker);
+            case DRAIN -> changes.drain(caller, broker);
+            case REPLACE -> changes.replace(caller, broker, request.getSuccessor());
             case REMOVE -> {
-                changes().remove(Callers.current(), broker);
+                changes.remove(caller, broker);
                 yield List.of();
             }
             case REVOKE_CERTIFICATES -> {
-                changes().revokeCertificates(Callers.current(), broker, request.getCertificatesSinceMillis());
+                changes.revokeCertificates(caller, broker, request.getCertificatesSinceMillis());
                 yield List.of();
             }
             case BROKER_CHANGE_UNSPECIFIED, UNRECOGNIZED ->

@@ -23,6 +23,7 @@ import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
 import io.millrace.broker.quota.QuotaAdmin;
 import io.millrace.broker.rpc.access.AccessService;
+import io.millrace.broker.rpc.admin.ClusterCalls;
 import io.millrace.broker.rpc.admin.QuotaService;
 import io.millrace.broker.rpc.group.GroupService;
 import io.millrace.broker.rpc.queue.QueueService;
@@ -50,7 +51,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Answers PlanChange. It makes the change with the code of the real call, but on a copy of the metadata, and describes
- * how the copy differs afterwards. Other brokers are only asked for counts. Thread safe; blocks.
+ * how the copy differs afterwards. Other brokers are only asked for counts and for their state. Thread safe; blocks.
  *
  * @param groupCount counts what prevents the deletion of a namespace
  */
@@ -59,6 +60,7 @@ public record DryRuns(
         Messaging messaging,
         QueueService queues,
         GroupService groups,
+        ClusterCalls cluster,
         ToIntFunction<Caller> groupCount,
         InstantSource clock) {
     ChangeImpact plan(Caller client, PlanChangeRequest request) {
@@ -125,6 +127,7 @@ public record DryRuns(
             case ALTER_QUOTAS ->
                 () -> QuotaService.alter(
                         new QuotaAdmin(copy.shard(), core.quotas().quotas()), caller, request.getAlterQuotas());
+            case CHANGE_BROKER -> () -> cluster.plan(caller, request.getChangeBroker(), copy);
             case RETURN_LETTERS -> () -> {};
             case CHANGE_NOT_SET -> throw Faults.invalid("", PolicyWire.NO_CHANGE);
         };

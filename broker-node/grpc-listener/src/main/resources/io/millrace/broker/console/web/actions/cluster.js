@@ -5,20 +5,27 @@ import { requireRight } from '../api/session.js';
 import { badge } from '../components/parts.js';
 import { numeric, table } from '../components/table.js';
 import { plural, some, words } from '../format.js';
+import { dryRun } from './plan.js';
 
 /** @type {Right[]} */
 const rights = [['alter', 'cluster']];
 
-/** @type {(change: Api.BrokerChange, ids: number[], effect: string) => Plan} */
-const brokerPlan = (change, ids, effect) => ({
-  effect,
-  command: command(`cluster ${words(change)}`, ids),
-  async run() {
-    const { moves } = await call('Admin.ChangeBroker', { change, broker: ids[0], successor: ids[1] });
-    return `The change is committed. ${plural(moves.length, 'shard')} will move.`;
-  },
-  next: ['brokers'],
-});
+/** @type {(change: Api.BrokerChange, ids: number[]) => Promise<Plan>} */
+const brokerPlan = (change, ids) => {
+  const request = { change, broker: ids[0], successor: ids[1] };
+  return dryRun(
+    { changeBroker: request },
+    {
+      note: () => (change === 'REMOVE' ? '' : 'The data is copied in the background. Clients continue meanwhile.'),
+      command: command(`cluster ${words(change)}`, ids),
+      async run() {
+        const { moves } = await call('Admin.ChangeBroker', request);
+        return `The change is committed. ${plural(moves.length, 'shard')} will move.`;
+      },
+      next: ['brokers'],
+    },
+  );
+};
 
 /** @type {(id?: number) => Action} */
 export const addBroker = (id) => ({
@@ -34,29 +41,26 @@ export const addBroker = (id) => ({
       hint: 'Start the broker first, with the seeds of this cluster.',
     },
   ],
-  plan: ({ broker }) =>
-    brokerPlan('ADD', [Number(broker)], `Gives broker ${broker} its share of replicas and leaders. The data is copied in the background.`),
+  plan: ({ broker }) => brokerPlan('ADD', [Number(broker)]),
 });
 
-/** @type {(id: number, replicas: number) => Action} */
-export const drainBroker = (id, replicas) => ({
+/** @type {(id: number) => Action} */
+export const drainBroker = (id) => ({
   label: 'Drain',
   title: `Drain broker ${id}`,
   rights,
   danger: true,
-  plan: () =>
-    brokerPlan('DRAIN', [id], `Moves ${plural(replicas, 'replica')} from broker ${id} to the other brokers. Clients continue meanwhile.`),
+  plan: () => brokerPlan('DRAIN', [id]),
 });
 
-/** @type {(id: number, replicas: number) => Action} */
-export const replaceBroker = (id, replicas) => ({
+/** @type {(id: number) => Action} */
+export const replaceBroker = (id) => ({
   label: 'Replace',
   title: `Replace broker ${id}`,
   rights,
   danger: true,
   fields: [{ name: 'successor', label: 'ID of the new broker', type: 'number', required: true }],
-  plan: ({ successor }) =>
-    brokerPlan('REPLACE', [id, Number(successor)], `Moves ${plural(replicas, 'replica')} from broker ${id} to broker ${successor}.`),
+  plan: ({ successor }) => brokerPlan('REPLACE', [id, Number(successor)]),
 });
 
 /** @type {(id: number) => Action} */
@@ -66,7 +70,7 @@ export const removeBroker = (id) => ({
   rights,
   danger: true,
   confirm: String(id),
-  plan: () => brokerPlan('REMOVE', [id], `Removes broker ${id}, which hosts no replicas, from the cluster.`),
+  plan: () => brokerPlan('REMOVE', [id]),
 });
 
 /** @type {(from: number, to: number) => Action} */

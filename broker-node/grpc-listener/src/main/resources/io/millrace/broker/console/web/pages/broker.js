@@ -79,8 +79,8 @@ function settingsTab(id, signal) {
 function brokerButtons(cluster, { id, state }) {
   const replicas = shardsOn(cluster, id).length;
   return when(!isStandalone(cluster), () => [
-    button(state === 'active' ? drainBroker(id, replicas) : addBroker(id)),
-    when(state !== 'removed', () => button(replicas ? replaceBroker(id, replicas) : removeBroker(id))),
+    button(state === 'active' ? drainBroker(id) : addBroker(id)),
+    when(state !== 'removed', () => button(replicas ? replaceBroker(id) : removeBroker(id))),
   ]);
 }
 
