@@ -34,7 +34,8 @@ final class SizeSummary {
                 machine.listenerThreads());
         MemoryBudget memory = config.memory();
         LOG.info(
-                "Memory limits in a heap of {} MiB: {} MiB for the state of clients, {} MiB for requests, {} MiB for caches",
+                "The heap has {} MiB. Its separate limits reserve no memory, and add up to {} MiB for the state of"
+                        + " clients, {} MiB for requests and {} MiB for caches",
                 memory.heapBytes() >> 20,
                 memory.stateBytes() >> 20,
                 memory.requestBytes() >> 20,
