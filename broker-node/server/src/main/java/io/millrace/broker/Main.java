@@ -33,10 +33,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /** The broker's process. Only this class uses the real clock, randomness and exit. */
-@Command(
-        name = "millrace",
-        description = "Run, inspect or recover a Millrace broker.",
-        mixinStandardHelpOptions = true)
+@Command(name = "millrace", description = "Run, inspect or recover a Millrace broker.", mixinStandardHelpOptions = true)
 public final class Main {
     private Main() {}
 
