@@ -67,7 +67,10 @@ record SecretVolume(Path folder) {
 
     private static Identity sign(Identity signer, String subject, String keyType, int days, Extension extension)
             throws Exception {
-        KeyPair keys = KeyPairGenerator.getInstance(keyType).generateKeyPair();
+        KeyPairGenerator generator = KeyPairGenerator.getInstance(keyType);
+        // These are cert-manager's sizes. An RSA key of Java's default size takes seconds to generate.
+        generator.initialize(keyType.equals("RSA") ? 2048 : 256);
+        KeyPair keys = generator.generateKeyPair();
         Instant now = Instant.now();
         X509CertificateHolder signed = new JcaX509v3CertificateBuilder(
                         signer.certificate(),
