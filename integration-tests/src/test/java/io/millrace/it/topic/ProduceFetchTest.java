@@ -2,11 +2,11 @@ package io.millrace.it.topic;
 
 import static io.millrace.broker.fixture.WireRecords.batch;
 import static io.millrace.broker.fixture.WireRecords.fetchOne;
-import static io.millrace.broker.fixture.WireRecords.values;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.fixture.ProduceCall;
 import io.millrace.broker.fixture.TestBroker;
+import io.millrace.broker.fixture.WireRecords;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.ProduceResponse;
 import java.nio.file.Path;
@@ -30,10 +30,10 @@ final class ProduceFetchTest {
                 assertThat(first.getResults(0).getBaseOffset()).isEqualTo(0);
                 assertThat(second.getResults(0).getBaseOffset()).isEqualTo(2);
             }
-            assertThat(values(fetchOne(broker, "flights", 1, 0))).containsExactly("a", "b", "c");
+            assertThat(WireRecords.values(fetchOne(broker, "flights", 1, 0))).containsExactly("a", "b", "c");
         }
         try (TestBroker broker = TestBroker.start(directory)) {
-            assertThat(values(fetchOne(broker, "flights", 1, 1))).endsWith("b", "c");
+            assertThat(WireRecords.values(fetchOne(broker, "flights", 1, 1))).endsWith("b", "c");
             assertThat(fetchOne(broker, "flights", 1, 1).getLogEnd()).isEqualTo(3);
             assertThat(fetchOne(broker, "flights", 0, 0).getLogEnd()).isEqualTo(0);
         }
