@@ -14,6 +14,7 @@ import io.millrace.replay.Bound;
 import io.millrace.replay.CompactionGaps;
 import io.millrace.replay.ReadCursor;
 import io.millrace.replay.ReplayPlanner;
+import io.millrace.replication.Isolation;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.ReadBatches;
 import io.millrace.replication.ShardRig;
@@ -115,6 +116,11 @@ class CompactionGapsModelTest extends MovablePartition {
             }
             assertThat(reader.cursor.next()).isEqualTo(history.size());
         }
+    }
+
+    @Test
+    void aReaderReachesTheLogEndAlthoughTheLastRecordIsGone() {
+        aReaderHasTheRightTableOrFailsForAReason(-5395667021418580759L);
     }
 
     @Test
@@ -228,7 +234,7 @@ class CompactionGapsModelTest extends MovablePartition {
     }
 
     private FetchResult fetch(long offset) {
-        ReadBatches read = rig.shard.read(P0, offset, random.nextInt(1, 200));
+        ReadBatches read = rig.shard.read(P0, offset, random.nextInt(1, 200), Isolation.COMMITTED);
         FetchResult.Builder result = FetchResult.newBuilder()
                 .setLogEnd(read.status().logEnd())
                 .setLeaderEpoch(read.status().leaderEpoch())
