@@ -400,54 +400,15 @@
                   <pattern>com.ethlo</pattern>
                   <shadedPattern>io.millrace.testkit.shaded.com.ethlo</shadedPattern>
                 </relocation>
-                <!-- The client has classes of these names, made for its own protobuf. -->
+                <!-- The broker shares packages with the client, whose classes are made for its own protobuf. -->
                 <relocation>
-                  <pattern>io.millrace.v1</pattern>
-                  <shadedPattern>io.millrace.testkit.shaded.v1</shadedPattern>
-                </relocation>
-                <relocation>
-                  <pattern>io.millrace.backup</pattern>
-                  <shadedPattern>io.millrace.testkit.shaded.backup</shadedPattern>
-                </relocation>
-                <relocation>
-                  <pattern>io.millrace.internal</pattern>
-                  <shadedPattern>io.millrace.testkit.shaded.internal</shadedPattern>
-                </relocation>
-                <relocation>
-                  <pattern>io.millrace.common</pattern>
-                  <shadedPattern>io.millrace.testkit.shaded.common</shadedPattern>
-                </relocation>
-                <relocation>
-                  <pattern>io.millrace.error</pattern>
-                  <shadedPattern>io.millrace.testkit.shaded.error</shadedPattern>
-                </relocation>
-                <relocation>
-                  <pattern>io.millrace.protocol</pattern>
-                  <shadedPattern>io.millrace.testkit.shaded.protocol</shadedPattern>
-                </relocation>
-                <relocation>
-                  <pattern>io.millrace.record</pattern>
-                  <shadedPattern>io.millrace.testkit.shaded.record</shadedPattern>
-                </relocation>
-                <relocation>
-                  <pattern>io.millrace.fields</pattern>
-                  <shadedPattern>io.millrace.testkit.shaded.fields</shadedPattern>
-                </relocation>
-                <relocation>
-                  <pattern>io.millrace.management</pattern>
-                  <shadedPattern>io.millrace.testkit.shaded.management</shadedPattern>
-                </relocation>
-                <relocation>
-                  <pattern>io.millrace.output</pattern>
-                  <shadedPattern>io.millrace.testkit.shaded.output</shadedPattern>
-                </relocation>
-                <relocation>
-                  <pattern>io.millrace.text</pattern>
-                  <shadedPattern>io.millrace.testkit.shaded.text</shadedPattern>
-                </relocation>
-                <relocation>
-                  <pattern>io.millrace.tls</pattern>
-                  <shadedPattern>io.millrace.testkit.shaded.tls</shadedPattern>
+                  <pattern>io.millrace</pattern>
+                  <shadedPattern>io.millrace.testkit.shaded</shadedPattern>
+                  <excludes>
+                    <exclude>io.millrace.client.**</exclude>
+                    <exclude>io.millrace.testkit.**</exclude>
+                    <exclude>io.millrace.time.**</exclude>
+                  </excludes>
                 </relocation>
               </relocations>
               <transformers>

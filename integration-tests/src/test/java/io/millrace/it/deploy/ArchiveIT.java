@@ -48,7 +48,7 @@ final class ArchiveIT {
             }
             port() { within 180 test -f $1.json && sed -E "s/.*\\"$2Port\\":([0-9]+).*/\\1/" $1.json; }
             """);
-        shell.onClose("cat *.pid | xargs kill -9; within 60 bash -c '! ls *.pid'");
+        shell.onClose("kill -9 $(cat *.pid) || true; within 60 bash -c '! compgen -G \"*.pid\"'");
         shell.run("millrace prepare");
     }
 
@@ -84,6 +84,17 @@ final class ArchiveIT {
                 .isLessThan(17_000_000);
     }
 
+    /** Of two classes with the same name, an application would get whichever comes first on its class path. */
+    @Test
+    void theClientAndTheTestKitHaveNoClassInCommon() {
+        shell.define("""
+            classes() { jar --list --file "$RELEASE"/maven/io/millrace/$1/*/$1-*[0-9].jar | grep '[.]class$' | sort; }
+            """);
+        shell.run("classes millrace-client-sdk >client; classes millrace-test-kit >kit");
+
+        assertThat(shell.run("comm -12 client kit")).isEmpty();
+    }
+
     @Test
     void runsThreeBrokers() {
         shell.define(
@@ -104,7 +115,7 @@ final class ArchiveIT {
 
         assertThat(shell.run("millrace consume flights --from start --quiet | wc -l"))
                 .isEqualTo("200000");
-        assertThat(shell.run("kill $(cat *.pid); within 120 bash -c '! ls *.pid'; cat *.code")
+        assertThat(shell.run("kill $(cat *.pid); within 120 bash -c '! compgen -G \"*.pid\"'; cat *.code")
                         .lines())
                 .containsExactly("143", "143", "143");
     }
