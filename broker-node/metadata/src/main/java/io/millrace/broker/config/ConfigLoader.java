@@ -447,7 +447,8 @@ public final class ConfigLoader {
             return null;
         }
         try {
-            return UUID.fromString(text);
+            // The command "cluster status" shows the ID without hyphens.
+            return UUID.fromString(text.replaceFirst("^(\\w{8})(\\w{4})(\\w{4})(\\w{4})(\\w{12})$", "$1-$2-$3-$4-$5"));
         } catch (IllegalArgumentException e) {
             throw Settings.CLUSTER_ID.refused("'" + text + "' is not a UUID");
         }

@@ -130,6 +130,14 @@ final class ConfigLoaderTest {
     }
 
     @Test
+    void takesTheClusterIdAsTheStatusCommandShowsIt() {
+        BrokerConfig config =
+                loader().set("cluster.id=0123456789abcdef0123456789abcdef").load();
+
+        assertThat(config.cluster().id()).hasToString("01234567-89ab-cdef-0123-456789abcdef");
+    }
+
+    @Test
     void readsBooleansAndEnumsInAnyCase() {
         BrokerConfig config = loader().set("kafka.auto-create-topics= FALSE ")
                 .set("defaults.placement=Ranges")
