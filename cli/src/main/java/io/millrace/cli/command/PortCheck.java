@@ -1,5 +1,6 @@
 package io.millrace.cli.command;
 
+import io.millrace.client.transport.BrokerAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -11,11 +12,9 @@ import java.util.Optional;
 public final class PortCheck {
     private PortCheck() {}
 
-    /** Returns why {@code host:port} cannot be reached, or nothing if it can. */
-    public static Optional<String> failure(String address, Duration patience) {
-        int colon = address.lastIndexOf(':');
-        InetSocketAddress target =
-                new InetSocketAddress(address.substring(0, colon), Integer.parseInt(address.substring(colon + 1)));
+    /** Returns why an address cannot be reached, or nothing if it can. */
+    public static Optional<String> failure(BrokerAddress address, Duration patience) {
+        InetSocketAddress target = new InetSocketAddress(address.host(), address.port());
         try (Socket socket = new Socket()) {
             if (target.isUnresolved()) {
                 throw new UnknownHostException("no such host");

@@ -1,8 +1,8 @@
 package io.millrace.cli.command;
 
+import io.millrace.client.transport.BrokerAddress;
 import io.millrace.common.Threads;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
@@ -46,10 +46,8 @@ final class UnreachableNotice {
     }
 
     void check() {
-        boolean isUnreachable = Arrays.stream(bootstrap.split(",", -1))
-                .filter(address -> !address.isBlank())
-                .allMatch(
-                        address -> PortCheck.failure(address.strip(), PATIENCE).isPresent());
+        boolean isUnreachable = BrokerAddress.parseList(bootstrap).stream()
+                .allMatch(address -> PortCheck.failure(address, PATIENCE).isPresent());
         if (isUnreachable && cancelled.getCount() > 0) {
             terminal.err().println("millrace: waiting: no broker accepts connections at " + bootstrap);
         }

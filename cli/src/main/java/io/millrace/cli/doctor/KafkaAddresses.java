@@ -2,6 +2,7 @@ package io.millrace.cli.doctor;
 
 import io.millrace.cli.command.PortCheck;
 import io.millrace.client.admin.ClusterDescription;
+import io.millrace.client.transport.BrokerAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +23,7 @@ final class KafkaAddresses {
 
     static Finding look(int broker, String address, Duration patience) {
         String found = "broker " + broker + " advertises the Kafka address " + address;
-        return PortCheck.failure(address, patience)
+        return PortCheck.failure(BrokerAddress.parse(address), patience)
                 .map(reason -> Finding.warning(
                         "kafka",
                         found + ", which is not reachable from this machine: " + reason,
