@@ -174,7 +174,8 @@ public abstract class ClusterAdmin {
 
     /**
      * Finalizes an upgrade. The cluster switches to the newest format version that all brokers support, and rejects
-     * older brokers from then on. Fails if a broker is unreachable.
+     * older brokers from then on. Fails if a broker is unreachable, or if only some are upgraded. A broker of 0.5 does
+     * not fail in the second case, but returns the old version.
      *
      * @return the new format version, as in {@link ClusterDescription#formats}
      */

@@ -6,6 +6,7 @@ import static io.millrace.broker.fixture.BrokerChanges.remove;
 import static io.millrace.broker.fixture.SteadyWriter.read;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.grpc.StatusRuntimeException;
@@ -53,12 +54,13 @@ final class PlacementTest {
     @TempDir
     Path directory;
 
-    private static List<String> plan(TestCluster cluster, BrokerChange change, int broker) {
-        return PolicyServiceGrpc.newBlockingStub(cluster.broker(broker).channel())
+    private static List<String> plan(TestCluster cluster, BrokerChange change, int broker, int successor) {
+        return PolicyServiceGrpc.newBlockingStub(cluster.broker(1).channel())
                 .planChange(PlanChangeRequest.newBuilder()
                         .setChangeBroker(ChangeBrokerRequest.newBuilder()
                                 .setChange(change)
-                                .setBroker(broker))
+                                .setBroker(broker)
+                                .setSuccessor(successor))
                         .build())
                 .getEffectsList();
     }
@@ -88,7 +90,7 @@ final class PlacementTest {
             TopicDescription topic = cluster.broker(1).createTopic("flights", 3);
             try (SteadyWriter writer = new SteadyWriter(cluster, topic)) {
                 cluster.join(4);
-                assertThat(plan(cluster, BrokerChange.ADD, 4))
+                assertThat(plan(cluster, BrokerChange.ADD, 4, 0))
                         .containsExactly("Adds 1 shard.", "Moves replicas of 2 shards.");
                 assertThat(cluster.describe(4).getMovesList()).isEmpty();
                 assertThat(change(cluster, 4, BrokerChange.ADD, 4, 0)).hasSize(3);
@@ -103,7 +105,7 @@ final class PlacementTest {
                         .hasSize(3);
                 cluster.awaitReady();
 
-                assertThat(plan(cluster, BrokerChange.DRAIN, 4))
+                assertThat(plan(cluster, BrokerChange.DRAIN, 4, 0))
                         .contains("Drains broker 4.", "Moves replicas of 3 shards.");
                 assertThat(change(cluster, 1, BrokerChange.DRAIN, 2, 0)).isNotEmpty();
                 awaitInPlace(cluster, 1);
@@ -183,6 +185,13 @@ final class PlacementTest {
                 awaitTolerance(cluster, 1);
                 cluster.stop(3);
                 awaitTolerance(cluster, 0);
+                assertThatThrownBy(() -> plan(cluster, BrokerChange.REMOVE, 3, 0))
+                        .isInstanceOfSatisfying(
+                                StatusRuntimeException.class,
+                                refused -> assertThat(TestBroker.detail(refused).getCode())
+                                        .isEqualTo(ErrorCode.BROKER_NOT_EMPTY));
+                assertThat(plan(cluster, BrokerChange.REPLACE, 3, 4))
+                        .containsExactly("Drains broker 3.", "Moves replicas of 4 shards.");
                 assertThat(change(cluster, 1, BrokerChange.REPLACE, 3, 4)).hasSize(4);
                 Awaitility.await("all replicas are on 1, 2 and 4")
                         .atMost(Duration.ofSeconds(90))
@@ -195,6 +204,8 @@ final class PlacementTest {
                         });
                 assertThat(carriers(cluster.describe(1))).containsExactly(1, 2, 4);
                 awaitTolerance(cluster, 1);
+                assertThat(plan(cluster, BrokerChange.REMOVE, 3, 0))
+                        .containsExactly("Removes broker 3 from the cluster.");
                 remove(cluster, 2, 3);
                 List<String> acknowledged = writer.stop();
                 assertThat(read(cluster, topic, 0)).doesNotHaveDuplicates().containsSubsequence(acknowledged);

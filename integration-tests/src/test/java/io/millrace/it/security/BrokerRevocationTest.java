@@ -34,6 +34,8 @@ import io.millrace.v1.BrokerDescription;
 import io.millrace.v1.ChangeBrokerRequest;
 import io.millrace.v1.DescribeClusterRequest;
 import io.millrace.v1.DescribeClusterResponse;
+import io.millrace.v1.PlanChangeRequest;
+import io.millrace.v1.PolicyServiceGrpc;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -118,11 +120,22 @@ final class BrokerRevocationTest {
     }
 
     private AdminServiceBlockingStub administrator(ManagedChannel channel) throws IOException {
+        return SecuredBroker.with(adminToken(), AdminServiceGrpc.newBlockingStub(channel));
+    }
+
+    private List<String> plan(ManagedChannel channel, ChangeBrokerRequest change) throws IOException {
+        return SecuredBroker.with(adminToken(), PolicyServiceGrpc.newBlockingStub(channel))
+                .planChange(
+                        PlanChangeRequest.newBuilder().setChangeBroker(change).build())
+                .getEffectsList();
+    }
+
+    private String adminToken() throws IOException {
         Properties file = new Properties();
         try (var reader = Files.newBufferedReader(directory.resolve("broker-1/admin.token"))) {
             file.load(reader);
         }
-        return SecuredBroker.with(file.getProperty("token"), AdminServiceGrpc.newBlockingStub(channel));
+        return file.getProperty("token");
     }
 
     private static ChangeBrokerRequest revocation(Identity kept) {
@@ -157,10 +170,9 @@ final class BrokerRevocationTest {
                 await().atMost(Duration.ofSeconds(40))
                         .pollInterval(Duration.ofMillis(500))
                         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
-                        .until(() -> {
-                            var _ = administrator(channel).changeBroker(revocation(next));
-                            return true;
-                        });
+                        .untilAsserted(() -> assertThat(plan(channel, revocation(next)))
+                                .containsExactly("Revokes the earlier certificates of broker 2."));
+                var _ = administrator(channel).changeBroker(revocation(next));
                 long revoked = System.nanoTime();
                 awaitEnd(open);
                 Duration took = Duration.ofNanos(System.nanoTime() - revoked);

@@ -11,13 +11,13 @@ import io.millrace.broker.metadata.exchange.ExchangeEntry;
 import io.millrace.broker.metadata.exchange.ExchangeSet;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.policy.PolicySet;
 import io.millrace.broker.metadata.policy.StoredPolicy;
 import io.millrace.broker.metadata.quota.QuotaKey;
 import io.millrace.broker.metadata.quota.QuotaKind;
 import io.millrace.broker.name.Namespace;
-import io.millrace.broker.placement.Move;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -58,6 +58,7 @@ public final class MetadataDiff {
         diff.access(nowMillis);
         diff.quotas();
         diff.brokers();
+        diff.shards();
         return List.copyOf(diff.sentences);
     }
 
@@ -211,14 +212,25 @@ public final class MetadataDiff {
                 sentences.add("Revokes the earlier certificates of broker " + broker.id() + ".");
             }
         }
-        int added = after.shards().size() - before.shards().size();
-        int moved = Move.between(before, after).size() - added;
-        int changed = Maps.difference(before.shards(), after.shards())
-                .entriesDiffering()
-                .size();
+    }
+
+    private void shards() {
+        int added = 0;
+        int moved = 0;
+        int reordered = 0;
+        for (ShardEntry shard : after.shards().values()) {
+            ShardEntry earlier = before.shards().get(shard.id());
+            if (earlier == null) {
+                added++;
+            } else if (!Set.copyOf(earlier.replicas()).equals(Set.copyOf(shard.replicas()))) {
+                moved++;
+            } else if (!earlier.replicas().getFirst().equals(shard.replicas().getFirst())) {
+                reordered++;
+            }
+        }
         countShards("Adds ", added);
         countShards("Moves replicas of ", moved);
-        countShards("Changes only the preferred leader of ", changed - moved);
+        countShards("Changes only the preferred leader of ", reordered);
     }
 
     private void countShards(String verb, int count) {
