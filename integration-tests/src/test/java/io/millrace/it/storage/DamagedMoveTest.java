@@ -62,7 +62,8 @@ final class DamagedMoveTest {
         return topic;
     }
 
-    private static void damage(TestCluster cluster, int... brokers) throws IOException {
+    private static List<FirstSegment> awaitWritten(TestCluster cluster, int... brokers) {
+        List<FirstSegment> segments = new ArrayList<>();
         for (int broker : brokers) {
             FirstSegment segment = FirstSegment.of(cluster, broker);
             await("broker " + broker + " has written the records")
@@ -71,6 +72,13 @@ final class DamagedMoveTest {
                         StoredRecords.flush(cluster.broker(broker));
                         return segment.contains(VALUES.get(2));
                     });
+            segments.add(segment);
+        }
+        return segments;
+    }
+
+    private static void damage(List<FirstSegment> segments) throws IOException {
+        for (FirstSegment segment : segments) {
             segment.corrupt(VALUES.get(1));
         }
     }
@@ -97,7 +105,7 @@ final class DamagedMoveTest {
     void theReplicaThatLeavesProvidesTheLastIntactCopyBeforeItIsDeleted() throws IOException {
         try (TestCluster cluster = TestCluster.start(directory, 3)) {
             TopicDescription topic = write(cluster);
-            damage(cluster, 1, 2);
+            damage(awaitWritten(cluster, 1, 2));
 
             BrokerChanges.change(cluster, 1, BrokerChange.REPLACE, 3, 4);
             BrokerChanges.awaitInPlace(cluster, 1);
@@ -116,18 +124,10 @@ final class DamagedMoveTest {
     void withoutAnIntactCopyTheMoveWaitsAcrossRestartsUntilTheRecordsAreTrimmed() throws IOException {
         try (TestCluster cluster = TestCluster.start(directory, 3)) {
             TopicDescription topic = write(cluster);
-            cluster.brokers().stream()
-                    .limit(3)
-                    .forEach(broker -> await("the records are applied")
-                            .until(() -> broker.internals()
-                                            .shards()
-                                            .required(1)
-                                            .stats()
-                                            .appliedIndex()
-                                    == cluster.broker(1).internals().shards().applied(1)));
+            List<FirstSegment> segments = awaitWritten(cluster, 1, 2, 3);
             // Stopped, because the brokers would otherwise repair the records from their memory.
             cluster.stopAll();
-            damage(cluster, 1, 2, 3);
+            damage(segments);
             cluster.startAll();
             BrokerChanges.awaitInPlace(cluster, 1);
 

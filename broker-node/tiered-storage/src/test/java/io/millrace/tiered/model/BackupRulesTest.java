@@ -60,7 +60,6 @@ class BackupRulesTest {
                 "a fenced cluster locks | FENCED_CLONE | CLONE | gc/CollectionRules | state.lastNumber(), token | 0, token",
                 "locks are listed after the manifests are deleted | LOCK_BEFORE_DELETION | LOCKED | gc/GarbageCollector | locks.addAll(repository.lockIds()); | ;",
                 "the first listing counts too | LOCK_RELEASED | DELETED | gc/GarbageCollector | locks.addAll(repository.lockIds()); | locks.clear(); locks.addAll(repository.lockIds());",
-                "the second commit | DEPOSED_COLLECTOR | DEPOSED | gc/GarbageCollector | restoreLocks(commit.get(), kept) | restoreLocks(unused, kept)",
                 "the metadata keeps restored objects | CLONE_RELEASES_LOCK | DELETED | gc/CollectionRules | restored == 0 | true",
                 "earlier restores count too | CLONE_RELEASES_LOCK | DELETED | metadata/backup/BackupState | restore.getEarlierOwnObjects() | 0",
                 "the lock of a clone differs | CLONE_RESTORES | CLONE | gc/OwnLocks | RESTORE_INTO + own.id() | RESTORE",
@@ -83,6 +82,17 @@ class BackupRulesTest {
             @TempDir Path directory)
             throws Exception {
         findSeed(race, rule, violation, directory, edit(type, text, replacement));
+    }
+
+    @Test
+    void aSeedFailsIfACollectionCommitsOnlyOnce(@TempDir Path directory) throws Exception {
+        findSeed(
+                Races.Race.DEPOSED_COLLECTOR,
+                "the second commit",
+                "DEPOSED",
+                directory,
+                edit("gc/GarbageCollector", "var _ = commit.get()", "var first = commit.get()"),
+                edit("gc/GarbageCollector", "restoreLocks(commit.get(), kept)", "restoreLocks(first, kept)"));
     }
 
     /** Either of the two rules keeps a deposed leader from fencing its own cluster. */
