@@ -6,7 +6,6 @@ import static io.millrace.broker.fixture.BrokerChanges.remove;
 import static io.millrace.broker.fixture.SteadyWriter.read;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.grpc.StatusRuntimeException;
