@@ -43,6 +43,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -53,8 +54,8 @@ final class PlacementTest {
     @TempDir
     Path directory;
 
-    private static List<String> plan(TestCluster cluster, BrokerChange change, int broker, int successor) {
-        return PolicyServiceGrpc.newBlockingStub(cluster.broker(1).channel())
+    private static List<String> plan(TestCluster cluster, int at, BrokerChange change, int broker, int successor) {
+        return PolicyServiceGrpc.newBlockingStub(cluster.broker(at).channel())
                 .planChange(PlanChangeRequest.newBuilder()
                         .setChangeBroker(ChangeBrokerRequest.newBuilder()
                                 .setChange(change)
@@ -64,10 +65,9 @@ final class PlacementTest {
                 .getEffectsList();
     }
 
-    private static ErrorCode refusal(TestCluster cluster, int at, BrokerChange change, int broker) {
-        StatusRuntimeException refused =
-                catchThrowableOfType(StatusRuntimeException.class, () -> change(cluster, at, change, broker, 0));
-        return TestBroker.detail(refused).getCode();
+    private static ErrorCode refusal(ThrowingCallable call) {
+        return TestBroker.detail(catchThrowableOfType(StatusRuntimeException.class, call))
+                .getCode();
     }
 
     private static Set<Integer> carriers(DescribeClusterResponse seen) {
@@ -89,11 +89,12 @@ final class PlacementTest {
             TopicDescription topic = cluster.broker(1).createTopic("flights", 3);
             try (SteadyWriter writer = new SteadyWriter(cluster, topic)) {
                 cluster.join(4);
-                assertThat(plan(cluster, BrokerChange.ADD, 4, 0))
+                assertThat(plan(cluster, 4, BrokerChange.ADD, 4, 0))
                         .containsExactly("Adds 1 shard.", "Moves replicas of 2 shards.");
                 assertThat(cluster.describe(4).getMovesList()).isEmpty();
                 assertThat(change(cluster, 4, BrokerChange.ADD, 4, 0)).hasSize(3);
-                assertThat(refusal(cluster, 2, BrokerChange.REMOVE, 4)).isEqualTo(ErrorCode.BROKER_NOT_EMPTY);
+                assertThat(refusal(() -> change(cluster, 2, BrokerChange.REMOVE, 4, 0)))
+                        .isEqualTo(ErrorCode.BROKER_NOT_EMPTY);
                 awaitInPlace(cluster, 2);
                 assertThat(carriers(cluster.describe(2))).containsExactly(1, 2, 3, 4);
                 List<ShardDescription> shards = cluster.describe(2).getShardsList();
@@ -104,7 +105,7 @@ final class PlacementTest {
                         .hasSize(3);
                 cluster.awaitReady();
 
-                assertThat(plan(cluster, BrokerChange.DRAIN, 4, 0))
+                assertThat(plan(cluster, 1, BrokerChange.DRAIN, 4, 0))
                         .contains("Drains broker 4.", "Moves replicas of 3 shards.");
                 assertThat(change(cluster, 1, BrokerChange.DRAIN, 2, 0)).isNotEmpty();
                 awaitInPlace(cluster, 1);
@@ -184,12 +185,9 @@ final class PlacementTest {
                 awaitTolerance(cluster, 1);
                 cluster.stop(3);
                 awaitTolerance(cluster, 0);
-                assertThatThrownBy(() -> plan(cluster, BrokerChange.REMOVE, 3, 0))
-                        .isInstanceOfSatisfying(
-                                StatusRuntimeException.class,
-                                refused -> assertThat(TestBroker.detail(refused).getCode())
-                                        .isEqualTo(ErrorCode.BROKER_NOT_EMPTY));
-                assertThat(plan(cluster, BrokerChange.REPLACE, 3, 4))
+                assertThat(refusal(() -> plan(cluster, 2, BrokerChange.REMOVE, 3, 0)))
+                        .isEqualTo(ErrorCode.BROKER_NOT_EMPTY);
+                assertThat(plan(cluster, 1, BrokerChange.REPLACE, 3, 4))
                         .containsExactly("Drains broker 3.", "Moves replicas of 4 shards.");
                 assertThat(change(cluster, 1, BrokerChange.REPLACE, 3, 4)).hasSize(4);
                 Awaitility.await("all replicas are on 1, 2 and 4")
@@ -203,7 +201,7 @@ final class PlacementTest {
                         });
                 assertThat(carriers(cluster.describe(1))).containsExactly(1, 2, 4);
                 awaitTolerance(cluster, 1);
-                assertThat(plan(cluster, BrokerChange.REMOVE, 3, 0))
+                assertThat(plan(cluster, 2, BrokerChange.REMOVE, 3, 0))
                         .containsExactly("Removes broker 3 from the cluster.");
                 remove(cluster, 2, 3);
                 List<String> acknowledged = writer.stop();
@@ -287,8 +285,9 @@ final class PlacementTest {
 
     @Test
     void whatCannotBeIsRefused(@Shared TestCluster cluster, @Shared TestBroker alone) {
-        assertThat(refusal(cluster, 1, BrokerChange.ADD, 9)).isEqualTo(ErrorCode.UNKNOWN_BROKER);
-        assertThat(refusal(cluster, 1, BrokerChange.DRAIN, 2)).isEqualTo(ErrorCode.REPLICATION_UNSUPPORTED);
+        assertThat(refusal(() -> change(cluster, 1, BrokerChange.ADD, 9, 0))).isEqualTo(ErrorCode.UNKNOWN_BROKER);
+        assertThat(refusal(() -> change(cluster, 1, BrokerChange.DRAIN, 2, 0)))
+                .isEqualTo(ErrorCode.REPLICATION_UNSUPPORTED);
         assertThatThrownBy(() -> change(cluster, 1, BrokerChange.REPLACE, 3, 2))
                 .hasMessageContaining("only 2 would remain");
         for (int id : cluster.ids()) {
@@ -300,20 +299,19 @@ final class PlacementTest {
             assertThat(metadata.brokers().commit(PlacementUpdate.of(other).withState(2, BrokerEntry.State.ACTIVE)))
                     .isFalse();
         }
-        assertThat(refusal(cluster, 1, BrokerChange.REMOVE, 2)).isEqualTo(ErrorCode.BROKER_NOT_EMPTY);
-        assertThat(refusal(cluster, 1, BrokerChange.REPLACE, 2)).isEqualTo(ErrorCode.UNKNOWN_BROKER);
-        assertThat(refusal(cluster, 1, BrokerChange.BROKER_CHANGE_UNSPECIFIED, 2))
+        assertThat(refusal(() -> change(cluster, 1, BrokerChange.REMOVE, 2, 0))).isEqualTo(ErrorCode.BROKER_NOT_EMPTY);
+        assertThat(refusal(() -> change(cluster, 1, BrokerChange.REPLACE, 2, 0)))
+                .isEqualTo(ErrorCode.UNKNOWN_BROKER);
+        assertThat(refusal(() -> change(cluster, 1, BrokerChange.BROKER_CHANGE_UNSPECIFIED, 2, 0)))
                 .isEqualTo(ErrorCode.INVALID_REQUEST);
         assertThat(change(cluster, 1, BrokerChange.ADD, 2, 0)).isEmpty();
 
-        StatusRuntimeException refused = catchThrowableOfType(
-                StatusRuntimeException.class,
-                () -> alone.admin()
+        assertThat(refusal(() -> alone.admin()
                         .changeBroker(ChangeBrokerRequest.newBuilder()
                                 .setChange(BrokerChange.DRAIN)
                                 .setBroker(1)
-                                .build()));
-        assertThat(TestBroker.detail(refused).getCode()).isEqualTo(ErrorCode.INVALID_REQUEST);
+                                .build())))
+                .isEqualTo(ErrorCode.INVALID_REQUEST);
         assertThatThrownBy(() -> alone.admin()
                         .setReplication(SetReplicationRequest.newBuilder()
                                 .setReplication(3)

@@ -1,5 +1,7 @@
 package io.millrace.broker.manage;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
 import io.millrace.broker.access.Caller;
@@ -11,13 +13,13 @@ import io.millrace.broker.metadata.exchange.ExchangeEntry;
 import io.millrace.broker.metadata.exchange.ExchangeSet;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.policy.PolicySet;
 import io.millrace.broker.metadata.policy.StoredPolicy;
 import io.millrace.broker.metadata.quota.QuotaKey;
 import io.millrace.broker.metadata.quota.QuotaKind;
 import io.millrace.broker.name.Namespace;
+import io.millrace.broker.placement.Move;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -25,6 +27,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -215,22 +218,19 @@ public final class MetadataDiff {
     }
 
     private void shards() {
-        int added = 0;
-        int moved = 0;
-        int reordered = 0;
-        for (ShardEntry shard : after.shards().values()) {
-            ShardEntry earlier = before.shards().get(shard.id());
-            if (earlier == null) {
-                added++;
-            } else if (!Set.copyOf(earlier.replicas()).equals(Set.copyOf(shard.replicas()))) {
-                moved++;
-            } else if (!earlier.replicas().getFirst().equals(shard.replicas().getFirst())) {
-                reordered++;
-            }
-        }
-        countShards("Adds ", added);
-        countShards("Moves replicas of ", moved);
-        countShards("Changes only the preferred leader of ", reordered);
+        Set<Integer> moved =
+                Move.between(before, after).stream().map(Move::shard).collect(Collectors.toSet());
+        Set<Integer> added = Sets.difference(moved, before.shards().keySet());
+        Set<Integer> reordered = Sets.filter(
+                Sets.difference(after.shards().keySet(), moved),
+                shard -> preferredLeader(before, shard) != preferredLeader(after, shard));
+        countShards("Adds ", added.size());
+        countShards("Moves replicas of ", moved.size() - added.size());
+        countShards("Changes the preferred leader of ", reordered.size());
+    }
+
+    private static int preferredLeader(ClusterImage image, int shard) {
+        return requireNonNull(image.shards().get(shard)).replicas().getFirst();
     }
 
     private void countShards(String verb, int count) {

@@ -6,11 +6,16 @@ import com.google.protobuf.ByteString;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.metadata.exchange.BindingEntry;
 import io.millrace.broker.metadata.exchange.ExchangeEntry;
+import io.millrace.broker.metadata.image.BrokerTransitions;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
 import io.millrace.broker.metadata.image.ExchangeChanges;
+import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.name.Namespace;
+import java.util.Collections;
 import java.util.List;
+import java.util.UUID;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class MetadataDiffTest {
@@ -61,6 +66,27 @@ class MetadataDiffTest {
     @Test
     void countsTheRestOfALongList() {
         assertThat(deletion(Caller.BROKER, 25)).hasSize(13).endsWith("Removes 15 other bindings.");
+    }
+
+    /** Returns an image with a data shard for each list of replicas. */
+    private static ClusterImage withShards(List<List<Integer>> replicas) {
+        return after(BrokerTransitions.form(
+                ClusterImage.EMPTY,
+                new UUID(1, 1),
+                IntStream.range(0, replicas.size())
+                        .mapToObj(i -> new ShardEntry(i + 1, ShardEntry.Kind.DATA, replicas.get(i)))
+                        .toList()));
+    }
+
+    @Test
+    void countsAChangedShardOnceAndIgnoresTheOrderOfFollowers() {
+        ClusterImage before = withShards(Collections.nCopies(4, List.of(1, 2, 3)));
+        ClusterImage after = withShards(
+                List.of(List.of(1, 3, 2), List.of(2, 1, 3), List.of(3, 1, 2), List.of(4, 2, 3), List.of(1, 2, 4)));
+
+        assertThat(MetadataDiff.describe(Caller.BROKER, before, after, 0))
+                .containsExactly(
+                        "Adds 1 shard.", "Moves replicas of 1 shard.", "Changes the preferred leader of 2 shards.");
     }
 
     @Test
