@@ -27,8 +27,8 @@ data-directory: /var/lib/millrace
 # available only on this machine.
 #http.console-hosts:
 
-# ID of the cluster (a UUID). If empty, the ID in the data directory is used, or one is generated for a new
-# directory.
+# ID of the cluster (a UUID, with or without hyphens). If empty, the ID in the data directory is used, or one
+# is generated for a new directory.
 #cluster.id:
 
 # ID of this broker, unique within its cluster.

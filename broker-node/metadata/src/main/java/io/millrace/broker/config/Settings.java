@@ -50,8 +50,8 @@ public final class Settings {
     public static final Setting<String> CLUSTER_ID = Setting.text(
             "cluster.id",
             "",
-            "ID of the cluster (a UUID). If empty, the ID in the data directory is used, or one is generated"
-                    + " for a new directory.");
+            "ID of the cluster (a UUID, with or without hyphens). If empty, the ID in the data directory is used, or"
+                    + " one is generated for a new directory.");
     public static final Setting<Integer> BROKER_ID = Setting.number(
             "cluster.broker-id", 1, Integer.MAX_VALUE, "1", "ID of this broker, unique within its cluster.");
     public static final Setting<String> RACK =
