@@ -18,6 +18,7 @@ import io.millrace.client.transport.ServerStream;
 import io.millrace.client.transport.Unary;
 import io.millrace.management.BrokerDetails;
 import io.millrace.management.wire.BrokerWire;
+import io.millrace.protocol.Faults;
 import io.millrace.v1.BrokerChange;
 import io.millrace.v1.CanStopBrokerRequest;
 import io.millrace.v1.CanStopBrokerResponse;
@@ -174,14 +175,23 @@ public abstract class ClusterAdmin {
 
     /**
      * Finalizes an upgrade. The cluster switches to the newest format version that all brokers support, and rejects
-     * older brokers from then on. Fails if a broker is unreachable, or if only some are upgraded. A broker of 0.5 does
-     * not fail in the second case, but returns the old version.
+     * older brokers from then on. Fails if a broker is unreachable, or if only some are upgraded.
      *
      * @return the new format version, as in {@link ClusterDescription#formats}
      */
     public int finalizeFormats() {
-        return brokers.call(Unary.of(getFinalizeFormatsMethod()), FinalizeFormatsRequest.getDefaultInstance())
+        List<ClusterDescription.Broker> members = describeCluster().brokers();
+        int formats = brokers.call(Unary.of(getFinalizeFormatsMethod()), FinalizeFormatsRequest.getDefaultInstance())
                 .getFormats();
+        // If only some brokers are upgraded, a broker of 0.5 answers with success, and with the old formats.
+        if (members.stream().anyMatch(broker -> broker.formats() > formats)) {
+            List<Integer> older = members.stream()
+                    .filter(broker -> broker.formats() == formats)
+                    .map(ClusterDescription.Broker::id)
+                    .toList();
+            throw brokers.failure(Faults.partlyUpgraded(older, formats));
+        }
+        return formats;
     }
 
     private List<ClusterDescription.Move> change(BrokerChange change, int broker, int successor) {

@@ -71,10 +71,7 @@ public record Finalization(MetadataShard metadata, ClusterHealth health, Router 
         int newest = Collections.max(known.values());
         Map<Integer, Integer> older = Maps.filterValues(known, formats -> formats < newest);
         if (!older.isEmpty()) {
-            throw Faults.invalid(
-                    "cluster",
-                    "The upgrade is not finalized, because the brokers " + older.keySet() + " support only formats "
-                            + Collections.min(older.values()) + ". Upgrade them, and finalize again.");
+            throw Faults.partlyUpgraded(older.keySet(), Collections.min(older.values()));
         }
         return newest;
     }
