@@ -52,6 +52,7 @@ class AdminTest {
             assertThat(admin.finalizeFormats()).isEqualTo(4);
 
             cluster.brokers.getFirst().formats = 5;
+            cluster.brokers.getFirst().isStarting = true;
             assertThatThrownBy(admin::finalizeFormats)
                     .isInstanceOf(InvalidRequestException.class)
                     .hasMessageContaining("the brokers [2] support only formats 4");

@@ -160,6 +160,9 @@ final class FakeBroker implements AutoCloseable {
     /** The newest formats that this broker supports. A removed broker reports 0. */
     volatile int formats = 4;
 
+    /** A broker that is starting reports no formats until FinalizeFormats has waited for it. */
+    volatile boolean isStarting;
+
     private volatile Script script = Script.CALM;
     private volatile @Nullable Endpoint notLeader;
     private volatile @Nullable ErrorCode refuseFetch;
@@ -962,6 +965,7 @@ final class FakeBroker implements AutoCloseable {
             // Like a broker of 0.5, this returns the formats that all brokers support, even if some are upgraded.
             int common;
             synchronized (lock) {
+                state.brokers.forEach(each -> each.isStarting = false);
                 common = state.brokers.stream()
                         .mapToInt(each -> each.formats)
                         .filter(each -> each > 0)
@@ -983,7 +987,7 @@ final class FakeBroker implements AutoCloseable {
                 state.brokers.forEach(each -> response.addBrokers(BrokerDescription.newBuilder()
                         .setId(each.id)
                         .setEndpoint(each.endpoint())
-                        .setFormats(each.formats)));
+                        .setFormats(each.isStarting ? 0 : each.formats)));
             }
             if (!knowsCluster) {
                 response.clearClusterId().clearBrokers();

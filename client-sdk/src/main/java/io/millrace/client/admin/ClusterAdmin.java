@@ -180,10 +180,11 @@ public abstract class ClusterAdmin {
      * @return the new format version, as in {@link ClusterDescription#formats}
      */
     public int finalizeFormats() {
-        List<ClusterDescription.Broker> members = describeCluster().brokers();
         int formats = brokers.call(Unary.of(getFinalizeFormatsMethod()), FinalizeFormatsRequest.getDefaultInstance())
                 .getFormats();
-        // If only some brokers are upgraded, a broker of 0.5 answers with success, and with the old formats.
+        // If only some brokers are upgraded, a broker of 0.5 answers with success, and with the old formats. It waits
+        // for brokers that are starting, so an earlier description could lack the formats of the upgraded one.
+        List<ClusterDescription.Broker> members = describeCluster().brokers();
         if (members.stream().anyMatch(broker -> broker.formats() > formats)) {
             List<Integer> older = members.stream()
                     .filter(broker -> broker.formats() == formats)
