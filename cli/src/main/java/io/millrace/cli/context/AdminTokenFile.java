@@ -1,5 +1,6 @@
 package io.millrace.cli.context;
 
+import io.millrace.client.transport.BrokerAddress;
 import io.millrace.common.TextFiles;
 import java.io.IOException;
 import java.io.Reader;
@@ -8,6 +9,7 @@ import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import org.jspecify.annotations.Nullable;
@@ -52,20 +54,21 @@ public record AdminTokenFile(
     /** Returns the file of MILLRACE_DATA_DIRECTORY if its broker has this address; otherwise null. */
     public static @Nullable AdminTokenFile ofBrokerAt(String address, Map<String, String> environment) {
         AdminTokenFile file = environment.containsKey(VARIABLE) ? of(environment) : null;
-        return file != null && file.isAt(address.strip()) ? file : null;
+        return file != null && file.isAt(address) ? file : null;
     }
 
     /** The file has the loopback address also for a broker that listens on all addresses of this machine. */
     private boolean isAt(String other) {
-        int colon = address.lastIndexOf(':');
-        if (colon < 0 || other.contains(",") || !other.endsWith(address.substring(colon))) {
-            return false;
-        }
         try {
-            InetAddress own = InetAddress.getByName(address.substring(0, colon));
-            InetAddress given = InetAddress.getByName(other.substring(0, other.lastIndexOf(':')));
+            BrokerAddress stored = BrokerAddress.parse(address);
+            List<BrokerAddress> wanted = BrokerAddress.parseList(other);
+            if (wanted.size() > 1 || wanted.getFirst().port() != stored.port()) {
+                return false;
+            }
+            InetAddress own = InetAddress.getByName(stored.host());
+            InetAddress given = InetAddress.getByName(wanted.getFirst().host());
             return given.equals(own) || (own.isLoopbackAddress() && NetworkInterface.getByInetAddress(given) != null);
-        } catch (IOException e) {
+        } catch (IOException | IllegalArgumentException e) {
             return false; // the connection fails too, with its own message
         }
     }

@@ -13,6 +13,7 @@ import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
 import io.millrace.client.admin.Backups;
 import io.millrace.client.admin.ClusterDescription;
+import io.millrace.client.transport.BrokerAddress;
 import io.millrace.text.Addresses;
 import io.millrace.time.Time;
 import java.net.InetAddress;
@@ -226,7 +227,8 @@ public final class DoctorCommand extends TerminalCommand {
 
     private static boolean isHere(String address) {
         try {
-            for (InetAddress host : InetAddress.getAllByName(address.substring(0, address.lastIndexOf(':')))) {
+            for (InetAddress host :
+                    InetAddress.getAllByName(BrokerAddress.parse(address).host())) {
                 if (host.isLoopbackAddress() || NetworkInterface.getByInetAddress(host) != null) {
                     return true;
                 }
