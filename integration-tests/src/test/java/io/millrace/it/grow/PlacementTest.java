@@ -26,6 +26,7 @@ import io.millrace.v1.ChangeBrokerRequest;
 import io.millrace.v1.DescribeClusterResponse;
 import io.millrace.v1.ErrorCode;
 import io.millrace.v1.PlanChangeRequest;
+import io.millrace.v1.PlanChangeResponse;
 import io.millrace.v1.PolicyServiceGrpc;
 import io.millrace.v1.ReplicaDescription;
 import io.millrace.v1.SetReplicationRequest;
@@ -54,15 +55,18 @@ final class PlacementTest {
     @TempDir
     Path directory;
 
+    /** Returns the effects of a dry run, and then its warnings. */
     private static List<String> plan(TestCluster cluster, int at, BrokerChange change, int broker, int successor) {
-        return PolicyServiceGrpc.newBlockingStub(cluster.broker(at).channel())
+        PlanChangeResponse plan = PolicyServiceGrpc.newBlockingStub(
+                        cluster.broker(at).channel())
                 .planChange(PlanChangeRequest.newBuilder()
                         .setChangeBroker(ChangeBrokerRequest.newBuilder()
                                 .setChange(change)
                                 .setBroker(broker)
                                 .setSuccessor(successor))
-                        .build())
-                .getEffectsList();
+                        .build());
+        return Stream.concat(plan.getEffectsList().stream(), plan.getWarningsList().stream())
+                .toList();
     }
 
     private static ErrorCode refusal(ThrowingCallable call) {
@@ -187,6 +191,8 @@ final class PlacementTest {
                 awaitTolerance(cluster, 0);
                 assertThat(refusal(() -> plan(cluster, 2, BrokerChange.REMOVE, 3, 0)))
                         .isEqualTo(ErrorCode.BROKER_NOT_EMPTY);
+                assertThat(plan(cluster, 1, BrokerChange.ADD, 3, 0))
+                        .containsExactly("Broker 3 is not responding. It gets no replicas until it does.");
                 assertThat(plan(cluster, 1, BrokerChange.REPLACE, 3, 4))
                         .containsExactly("Drains broker 3.", "Moves replicas of 4 shards.");
                 assertThat(change(cluster, 1, BrokerChange.REPLACE, 3, 4)).hasSize(4);

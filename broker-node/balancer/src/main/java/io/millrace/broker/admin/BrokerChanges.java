@@ -66,6 +66,11 @@ public record BrokerChanges(
         return Move.between(added.result(), evened.result());
     }
 
+    /** Returns why the addition, drain or replacement of a broker, which returned these moves, has to wait. */
+    public List<String> delays(int broker, List<Move> moves) {
+        return new BrokerRules(metadata.image()).delays(broker, moves, this::isDown);
+    }
+
     private boolean isDown(int broker) {
         return !health.glance().reachable().contains(broker)
                 && !health.look().reachable().contains(broker);

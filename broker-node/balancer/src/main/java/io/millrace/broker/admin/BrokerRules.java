@@ -11,9 +11,13 @@ import io.millrace.broker.placement.Spread;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.protocol.Faults;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.IntPredicate;
 
 /**
  * Checks the requests of {@link BrokerChanges} against one image, and decides what they change. Pure. A method throws
@@ -108,6 +112,30 @@ record BrokerRules(ClusterImage image) {
             update = update.withState(broker, BrokerEntry.State.DRAINING);
         }
         return update.withState(broker, BrokerEntry.State.REMOVED);
+    }
+
+    /**
+     * Returns a sentence for each reason why the addition, drain or replacement of a broker cannot be completed now.
+     *
+     * @param moves those of the change, which the image already contains
+     */
+    List<String> delays(int broker, List<Move> moves, IntPredicate isDown) {
+        List<String> delays = new ArrayList<>();
+        Set<Integer> receivers = new TreeSet<>();
+        moves.forEach(move -> receivers.addAll(move.to()));
+        long assigned = image.shards().values().stream()
+                .filter(shard -> shard.replicas().contains(broker))
+                .count();
+        if (known(broker).state() == BrokerEntry.State.ACTIVE) {
+            receivers.add(broker);
+        } else if (assigned > 0) {
+            delays.add("Broker " + broker + " keeps " + assigned + (assigned == 1 ? " replica" : " replicas")
+                    + " until another active broker responds and has the disk space.");
+        }
+        receivers.stream()
+                .filter(isDown::test)
+                .forEach(one -> delays.add("Broker " + one + " is not responding. It gets no replicas until it does."));
+        return delays;
     }
 
     /** A replica that has left its shard may still have the only intact copy, until those that stay are verified. */

@@ -71,6 +71,24 @@ final class BrokerRulesTest {
                 .allMatch(move -> move.to().equals(Set.of(4)));
     }
 
+    private static List<String> delays(PlacementUpdate update, int broker, int down) {
+        return after(update).delays(broker, moves(update), one -> one == down);
+    }
+
+    @Test
+    void aChangeSaysWhatItHasToWaitFor() {
+        Capacity withoutFour = Capacity.unlimited(Set.of(1, 2, 3));
+        String absence = "Broker 4 is not responding. It gets no replicas until it does.";
+
+        assertThat(delays(cluster(4).drain(3, withoutFour), 3, 4))
+                .containsExactly(
+                        "Broker 3 keeps 3 replicas until another active broker responds and has the disk space.");
+        assertThat(delays(cluster(4).replace(3, 4, withoutFour), 3, 4)).containsExactly(absence);
+        assertThat(delays(cluster(4).activate(4), 4, 4)).containsExactly(absence);
+        assertThat(delays(cluster(4).drain(3, ALL), 3, 3)).isEmpty();
+        assertThat(delays(cluster(5).replace(3, 4, ALL), 3, 5)).isEmpty();
+    }
+
     @Test
     void aReplacementIsRecordedWhileItsSuccessorIsDownOrFull() {
         Capacity full = new Capacity(Map.of(4, new Capacity.Disk(0, 100)), Map.of(1, 60L, 2, 60L));

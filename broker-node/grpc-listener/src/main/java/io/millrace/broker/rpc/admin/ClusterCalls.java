@@ -139,9 +139,14 @@ public final class ClusterCalls {
         return response.build();
     }
 
-    /** Makes the change on the copy of a dry run. */
-    public void plan(Caller caller, ChangeBrokerRequest request, MetadataCopy copy) {
-        var _ = change(changes().on(copy), caller, request);
+    /** Makes the change on the copy of a dry run, and returns its warnings. */
+    public List<String> plan(Caller caller, ChangeBrokerRequest request, MetadataCopy copy) {
+        BrokerChanges changes = changes().on(copy);
+        List<Move> moves = change(changes, caller, request);
+        return switch (request.getChange()) {
+            case ADD, DRAIN, REPLACE -> changes.delays(request.getBroker(), moves);
+            default -> List.of();
+        };
     }
 
     private static List<Move> change(BrokerChanges changes, Caller caller, ChangeBrokerRequest request) {

@@ -41,6 +41,7 @@ import io.millrace.v1.ListGroupsResponse;
 import io.millrace.v1.PlanChangeRequest;
 import io.millrace.v1.ReturnedLetters;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -66,13 +67,14 @@ public record DryRuns(
     ChangeImpact plan(Caller client, PlanChangeRequest request) {
         Caller caller = client.forDryRun();
         MetadataCopy copy = new MetadataCopy(core.metadata());
-        apply(caller, request, copy);
-        List<String> risks = new DeadLetterRisks(messaging, caller).ofChange(copy.before(), copy.after());
+        List<String> warnings = new ArrayList<>();
+        apply(caller, request, copy, warnings);
+        warnings.addAll(new DeadLetterRisks(messaging, caller).ofChange(copy.before(), copy.after()));
         List<String> effects = MetadataDiff.describe(caller, copy.before(), copy.after(), clock.millis());
-        return onMessages(caller, request).plus(new ChangeImpact(0, 0, 0, true, risks, effects, false));
+        return onMessages(caller, request).plus(new ChangeImpact(0, 0, 0, true, warnings, effects, false));
     }
 
-    private void apply(Caller caller, PlanChangeRequest request, MetadataCopy copy) {
+    private void apply(Caller caller, PlanChangeRequest request, MetadataCopy copy, List<String> warnings) {
         Topology topology = messaging.on(copy);
         AccessAdmin access = core.logins().admin().on(copy);
         NamespaceAdmin namespaces = new NamespaceAdmin(copy.shard(), core.partitions());
@@ -127,7 +129,7 @@ public record DryRuns(
             case ALTER_QUOTAS ->
                 () -> QuotaService.alter(
                         new QuotaAdmin(copy.shard(), core.quotas().quotas()), caller, request.getAlterQuotas());
-            case CHANGE_BROKER -> () -> cluster.plan(caller, request.getChangeBroker(), copy);
+            case CHANGE_BROKER -> () -> warnings.addAll(cluster.plan(caller, request.getChangeBroker(), copy));
             case RETURN_LETTERS -> () -> {};
             case CHANGE_NOT_SET -> throw Faults.invalid("", PolicyWire.NO_CHANGE);
         };

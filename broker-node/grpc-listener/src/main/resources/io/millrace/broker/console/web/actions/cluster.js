@@ -20,7 +20,7 @@ const brokerPlan = (change, ids) => {
       command: command(`cluster ${words(change)}`, ids),
       async run() {
         const { moves } = await call('Admin.ChangeBroker', request);
-        return `The change is committed. ${plural(moves.length, 'shard')} will move.`;
+        return `The change is committed.${moves.length ? ` ${plural(moves.length, 'shard')} will move.` : ''}`;
       },
       next: ['brokers'],
     },
@@ -38,7 +38,7 @@ export const addBroker = (id) => ({
       type: 'number',
       required: true,
       value: id?.toString(),
-      hint: 'Start the broker first, with the seeds of this cluster.',
+      hint: 'Start a new broker first, with the seeds of this cluster. Start a removed broker afterwards.',
     },
   ],
   plan: ({ broker }) => brokerPlan('ADD', [Number(broker)]),
