@@ -15,7 +15,7 @@ public record MemoryBudget(long heapBytes, long bytesInFlight) {
      * @param queueBytes for the records that queues load and for their deliveries together
      */
     public record Lanes(long bytesInFlight, long queueBytes) {
-        /** Each partition of a fetch session has a watch, and a shard must have watches left for other fetches. */
+        /** Each partition of a fetch session has a watch in its shard, so this also limits the number of watches. */
         private static final long MAX_SESSION_BYTES = 48 * MIB;
 
         /** Returns the limit of each lane of requests or responses. */
