@@ -78,6 +78,9 @@ final class ArchiveIT {
             helm lint --strict --set security=off millrace-$version.tgz
             grep -F "<version>$version<" "$RELEASE"/maven/io/millrace/millrace-bom/$version/*.pom
             grep -F "millrace-cli@$version" "$RELEASE/millrace.cdx.json"
+            kit="$RELEASE/maven/io/millrace/millrace-test-kit/$version/millrace-test-kit-$version.jar"
+            (cd "$WORK" && jar --extract --file "$kit" META-INF/MANIFEST.MF)
+            grep -F "Implementation-Version: $version" "$WORK/META-INF/MANIFEST.MF"
             """);
         assertThat(shell.run("ls \"$RELEASE\"/client").lines()).hasSizeBetween(1, 8);
         assertThat(Long.parseLong(shell.run("cat \"$RELEASE\"/client/* | wc -c")))
