@@ -178,6 +178,7 @@ class TransactionalCommitTest {
                 real.link(),
                 real.shares(),
                 real.memory(),
+                real.versions(),
                 real.random(),
                 real.nanos());
     }

@@ -7,6 +7,7 @@ import io.millrace.broker.access.Resource;
 import io.millrace.broker.coordinator.LeaderTerm;
 import io.millrace.broker.coordinator.Tenure;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.PositionStanding;
@@ -21,14 +22,18 @@ import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.Group;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
+import io.millrace.replication.state.ShardCommand.PositionsStored;
+import io.millrace.replication.state.ShardCommand.StorePositions;
 import io.millrace.replication.state.row.MembersRow;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
@@ -49,6 +54,7 @@ public record ClassicGroups(
         ClassicLink link,
         ShareGroups shares,
         GroupMemory memory,
+        PositionVersions versions,
         RandomGenerator random,
         LongSupplier nanos) {
     /** Maximum number of characters of metadata in one log entry, so that its header stays small. */
@@ -218,16 +224,36 @@ public record ClassicGroups(
      *     METADATA_TOO_LARGE, UNKNOWN_PARTITION, NOT_LEADER, or those of a write
      */
     public void store(Opened group, long generation, List<ShardCommand.StoredPosition> stored, long deadlineNanos) {
-        store(group, generation, stored, command -> command, deadlineNanos);
+        write(
+                group,
+                generation,
+                stored,
+                deadlineNanos,
+                (route, command) -> versions.put(
+                        command,
+                        replace(group, route, command, versions.before(command), plain -> plain, deadlineNanos)));
     }
 
-    /** As the other method, with commands that wrap the positions, such as those of a transaction. */
+    /** As the other method, for the pending offsets of a transaction, which usually has none yet. */
     public void store(
             Opened group,
             long generation,
             List<ShardCommand.StoredPosition> stored,
-            Function<ShardCommand.StorePositions, ShardCommand<?>> wrap,
+            Function<StorePositions, ShardCommand<PositionsStored>> wrap,
             long deadlineNanos) {
+        write(group, generation, stored, deadlineNanos, (route, command) -> {
+            List<Long> none = Collections.nCopies(command.positions().size(), StorePositions.NO_VERSION);
+            var _ = replace(group, route, command, none, wrap, deadlineNanos);
+        });
+    }
+
+    /** @param execute runs a command in the shard of its positions */
+    private void write(
+            Opened group,
+            long generation,
+            List<ShardCommand.StoredPosition> stored,
+            long deadlineNanos,
+            BiConsumer<Route, StorePositions> execute) {
         Set<PartitionId> written = new HashSet<>();
         try {
             var _ = commands.router().run(deadlineNanos, image -> {
@@ -236,9 +262,7 @@ public record ClassicGroups(
                         .filter(one -> !written.contains(one.partition()))
                         .collect(Collectors.groupingBy(one -> Partitions.shardOf(image, one.partition())))
                         .forEach((shard, all) -> entries(all).forEach(some -> {
-                            ShardCommand<?> command =
-                                    wrap.apply(new ShardCommand.StorePositions(group.id(), generation, some));
-                            execute(group, new Route(shard, image), command, deadlineNanos);
+                            execute.accept(new Route(shard, image), new StorePositions(group.id(), generation, some));
                             some.forEach(one -> written.add(one.partition()));
                         }));
                 return true;
@@ -287,8 +311,30 @@ public record ClassicGroups(
         return entries;
     }
 
-    private void execute(Opened group, Route route, ShardCommand<?> command, long deadlineNanos) {
-        commands.execute(route, command, GroupName.resource(group.name()), deadlineNanos);
+    /**
+     * Replaces positions, and returns their new versions. Each attempt names the versions that it replaces, because the
+     * network can deliver it after this or the next coordinator has acknowledged a later commit.
+     */
+    private List<Long> replace(
+            Opened group,
+            Route route,
+            StorePositions command,
+            List<Long> probable,
+            Function<StorePositions, ShardCommand<PositionsStored>> wrap,
+            long deadlineNanos) {
+        String resource = GroupName.resource(group.name());
+        List<Long> expected = partitions.image().has(Formats.Capability.ORDERED_COMMITS) ? probable : List.of();
+        while (true) {
+            PositionsStored result =
+                    commands.execute(route, wrap.apply(command.replacing(expected)), resource, deadlineNanos);
+            if (!result.isOvertaken()) {
+                return result.versions();
+            }
+            // The barrier shows that these versions were not written by a later coordinator.
+            var _ = commands.here(group.home().id(), new ShardCommand.ReadBarrier(), resource, deadlineNanos);
+            requireCoordinator(group);
+            expected = result.versions();
+        }
     }
 
     /**

@@ -91,7 +91,18 @@ public record GroupCore(
         GroupExpiry expiry = new GroupExpiry(home, admin, time, nanos);
         commands.groupLimit().reclaimBy(expiry::reclaim);
         ClassicGroups classic = new ClassicGroups(
-                partitions, home, commands, positions, completion, coordinator, link, shares, memory, random, nanos);
+                partitions,
+                home,
+                commands,
+                positions,
+                completion,
+                coordinator,
+                link,
+                shares,
+                memory,
+                new PositionVersions(),
+                random,
+                nanos);
         ShareCopies copies = new ShareCopies(classic);
         copies.register();
         return new GroupCore(

@@ -1,11 +1,14 @@
 package io.millrace.broker.group;
 
+import com.google.common.reflect.Reflection;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.HeapPressure;
+import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.fetch.Fetches;
 import io.millrace.broker.fetch.ReadResources;
+import io.millrace.broker.leader.PeerTransport;
 import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.BrokerTransitions;
 import io.millrace.broker.metadata.image.ClusterImage;
@@ -22,6 +25,8 @@ import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.name.Namespace;
+import io.millrace.internal.v1.ExecuteRequest;
+import io.millrace.internal.v1.ExecuteResponse;
 import io.millrace.record.BatchValidator;
 import io.millrace.record.DecodeLimits;
 import io.millrace.replication.ShardConfig;
@@ -29,9 +34,11 @@ import io.millrace.replication.ShardListener;
 import io.millrace.replication.local.LocalReplicatedLog;
 import io.millrace.replication.local.LocalReplicatedLog.Hook;
 import io.millrace.replication.shard.Shard;
+import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.NewBatch;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
+import io.millrace.replication.state.command.CommandTypes;
 import io.millrace.storage.ShardLog;
 import io.millrace.storage.file.DiskFiles;
 import io.millrace.storage.index.MemoryPartitionIndex;
@@ -46,10 +53,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 
 /** The groups of a broker without front-ends. It has one data shard with one topic, which begins with one partition. */
 final class OneShard implements AutoCloseable {
@@ -111,6 +120,37 @@ final class OneShard implements AutoCloseable {
 
     void execute(ShardCommand<?> command) {
         commands.execute(SHARD, command, "test", deadline);
+    }
+
+    /** Returns another coordinator, whose commands reach the shard as those of another broker do. */
+    ClassicGroups coordinator(Consumer<ShardCommand<?>> onExecuted) {
+        ClassicGroups real = groups.classic();
+        PeerTransport network = Reflection.newProxy(PeerTransport.class, (proxy, method, arguments) -> {
+            ShardCommand<?> command = CommandTypes.decode(((ExecuteRequest) arguments[2]).getCommand());
+            ExecuteResponse response = forwarded(command);
+            onExecuted.accept(command);
+            return CompletableFuture.completedFuture(response);
+        });
+        LeaderTable leaders = new LeaderTable();
+        leaders.announced(SHARD, 1, 2);
+        Router router = Router.inCluster(1, leaders, network, broker -> true, () -> image, System::nanoTime);
+        return new ClassicGroups(
+                real.partitions(),
+                real.groups(),
+                new ShardCommands(real.partitions(), 100, router, System::nanoTime),
+                real.positions(),
+                real.completion(),
+                real.coordinator(),
+                real.link(),
+                real.shares(),
+                real.memory(),
+                new PositionVersions(),
+                real.random(),
+                System::nanoTime);
+    }
+
+    private <R extends CommandResult> ExecuteResponse forwarded(ShardCommand<R> command) {
+        return CommandTypes.encodeResult(command, commands.execute(SHARD, command, "test", deadline));
     }
 
     /** Appends a batch with measured timestamps, as a broker does from formats 5 on. */

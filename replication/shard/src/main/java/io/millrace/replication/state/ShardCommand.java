@@ -272,24 +272,62 @@ public sealed interface ShardCommand<R extends CommandResult> {
      * Sets positions of a group, also to lower offsets, and creates missing ones. All are set, or none.
      *
      * @param generation becomes the owner epoch of the positions. A position with a higher one refuses the command
+     * @param versions the version that each position must have, so that a delayed attempt cannot replace a later
+     *     commit. Empty: any
      */
-    record StorePositions(UUID group, long generation, List<StoredPosition> positions)
+    record StorePositions(UUID group, long generation, List<StoredPosition> positions, List<Long> versions)
             implements ShardCommand<PositionsStored>, ChangesGroupPositions {
         /** Estimated size of a position without its metadata. */
         public static final int POSITION_BYTES = 50;
 
+        /** The version of a position that nobody has committed or reset. */
+        public static final long NO_VERSION = 0;
+
+        /** The largest size of an encoded version. */
+        private static final int VERSION_BYTES = 10;
+
         public StorePositions {
             positions = List.copyOf(positions);
+            versions = List.copyOf(versions);
+        }
+
+        /** Creates a command that replaces any version. */
+        public StorePositions(UUID group, long generation, List<StoredPosition> positions) {
+            this(group, generation, positions, List.of());
+        }
+
+        /** Returns a copy that replaces only these versions. */
+        public StorePositions replacing(List<Long> expected) {
+            return new StorePositions(group, generation, positions, expected);
+        }
+
+        /** Returns whether the command must not be applied to positions that have these versions. */
+        public boolean isOvertakenBy(List<Long> present) {
+            return !versions.isEmpty() && !versions.equals(present);
         }
 
         @Override
         public int extraHeaderBytes() {
-            return positions.stream().mapToInt(StoredPosition::headerBytes).sum();
+            return positions.stream().mapToInt(StoredPosition::headerBytes).sum() + versions.size() * VERSION_BYTES;
         }
     }
 
-    /** Positions were set or deleted. */
-    record PositionsStored() implements CommandResult {}
+    /**
+     * Positions were set or deleted, unless the command was overtaken.
+     *
+     * @param versions the present version of each position; empty if the command names none
+     * @param isOvertaken nothing was stored, because a position has another version than the command names
+     */
+    record PositionsStored(List<Long> versions, boolean isOvertaken) implements CommandResult {
+        public PositionsStored {
+            versions = List.copyOf(versions);
+        }
+
+        /** Creates the result of a command that names no versions. */
+        public PositionsStored() {
+            this(List.of(), false);
+        }
+    }
 
     /**
      * A position to be stored.

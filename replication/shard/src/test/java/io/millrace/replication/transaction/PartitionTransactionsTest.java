@@ -211,6 +211,28 @@ class PartitionTransactionsTest {
     }
 
     @Test
+    void aDelayedPendingOffsetDoesNotReplaceALaterOneOfItsTransaction() {
+        List<Long> none = List.of(ShardCommand.StorePositions.NO_VERSION);
+        assertThat(putPending(0, none).isOvertaken()).isFalse();
+        ShardCommand.PositionsStored second = putPending(7, none);
+        assertThat(second.isOvertaken()).isTrue();
+        assertThat(putPending(7, second.versions()).isOvertaken()).isFalse();
+
+        assertThat(putPending(0, none).isOvertaken()).isTrue();
+        end(1, 1, true);
+
+        assertThat(rig.shard.groups().position(P0, GROUP))
+                .extracting(Position::offset)
+                .isEqualTo(7L);
+    }
+
+    private ShardCommand.PositionsStored putPending(long offset, List<Long> versions) {
+        PutPendingOffsets any = pending(1, offset);
+        return (ShardCommand.PositionsStored) rig.execute(new PutPendingOffsets(
+                any.transaction(), any.producer(), any.offsets().replacing(versions)));
+    }
+
+    @Test
     void pendingOffsetsAreBoundedAndALaterCommitReplacesThem() {
         for (int producer = 0; producer < Position.MAX_PENDING; producer++) {
             assertThat(rig.execute(pending(producer, 5))).isNotInstanceOf(Refused.class);

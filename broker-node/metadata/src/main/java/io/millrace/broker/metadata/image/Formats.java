@@ -26,6 +26,10 @@ public final class Formats {
 
         /** A group can end its subscription to a topic. */
         ENDED_SUBSCRIPTIONS(5),
+
+        /** The commit of a Kafka group names the versions of the positions that it replaces. */
+        ORDERED_COMMITS(5),
+
         /** A trim names the work queues that count its messages as expired. */
         COUNTED_TRIMS(5),
 

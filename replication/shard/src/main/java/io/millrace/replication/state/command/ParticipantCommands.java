@@ -46,6 +46,7 @@ final class ParticipantCommands {
         long number = command.transaction().number();
         long generation = command.offsets().generation();
         List<Runnable> writes = new ArrayList<>();
+        List<Long> versions = new ArrayList<>();
         for (StoredPosition one : command.offsets().positions()) {
             Partition partition = PartitionRow.find(rows, one.partition());
             if (partition == null) {
@@ -58,6 +59,11 @@ final class ParticipantCommands {
             Position known = Objects.requireNonNullElse(
                     PositionRow.get(rows, partition.handle(), command.group()), uncommitted(partition, context));
             List<Pending> pending = new ArrayList<>(known.pending());
+            versions.add(pending.stream()
+                    .filter(other -> other.belongsTo(producerId, number))
+                    .map(own -> version(own.offset()))
+                    .findAny()
+                    .orElse(StorePositions.NO_VERSION));
             pending.removeIf(other -> other.belongsTo(producerId, number));
             pending.add(new Pending(producerId, number, one.position(), one.leaderEpoch(), one.metadata()));
             Participation after = before.withGroup(
@@ -74,8 +80,16 @@ final class ParticipantCommands {
                 PositionRow.create(rows, partition.handle(), command.group(), known.withPending(generation, pending));
             });
         }
+        if (command.offsets().isOvertakenBy(versions)) {
+            return new PositionsStored(versions, true);
+        }
         writes.forEach(Runnable::run);
-        return new PositionsStored();
+        return PositionCommands.result(command.offsets(), one -> version(one.position()));
+    }
+
+    /** Returns the version of a pending offset. It is odd, and so differs from that of a transaction without one. */
+    private static long version(long pendingOffset) {
+        return pendingOffset << 1 | 1;
     }
 
     static CommandResult putCommit(PutPendingCommit command, ApplyContext context) {

@@ -34,6 +34,7 @@ import io.millrace.storage.Rows;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * <li>by a claim under a higher epoch, or a repeated claim by the same member;
  * <li>by a reset under a higher epoch;
  * <li>by a coordinator of Kafka's classic protocol, forward, back or by deletion, unless its generation is below the
- *     epoch.
+ *     epoch, or it names an earlier version. A position's version is the time of its last commit or reset.
  * </ul>
  *
  * <p>A position without a row cannot be claimed. One with pending offsets of transactions
@@ -105,7 +106,10 @@ public final class PositionCommands {
                             PositionCommands::encodeStore,
                             PositionCommands::decodeStore,
                             (c, context) -> store(c, context.timeMicros(), context.rows()))
-                    .forwarded(wire -> wire.getPositionsStoredBuilder(), (r, out) -> {}, in -> new PositionsStored()),
+                    .forwarded(
+                            wire -> wire.getPositionsStoredBuilder(),
+                            PositionCommands::encodeStored,
+                            PositionCommands::decodeStored),
             CommandType.of(
                             DropPositions.class,
                             wire -> wire.getDropPositionsBuilder(),
@@ -269,6 +273,7 @@ public final class PositionCommands {
     private static CommandResult store(StorePositions command, long time, Rows rows) {
         List<Integer> handles = new ArrayList<>();
         List<GroupHorizon> horizons = new ArrayList<>();
+        List<Long> versions = new ArrayList<>();
         for (StoredPosition one : command.positions()) {
             Partition partition = PartitionRow.find(rows, one.partition());
             if (partition == null) {
@@ -280,10 +285,17 @@ public final class PositionCommands {
                 return refused;
             }
             handles.add(partition.handle());
+            versions.add(
+                    known == null || known.origin() == Position.Origin.INITIAL
+                            ? StorePositions.NO_VERSION
+                            : known.changedAtMicros());
             horizons.add(
                     known == null
                             ? partition.compacted().horizon()
                             : known.horizonAfter(one.position(), partition.compacted()));
+        }
+        if (command.isOvertakenBy(versions)) {
+            return new PositionsStored(versions, true);
         }
         for (int i = 0; i < handles.size(); i++) {
             StoredPosition one = command.positions().get(i);
@@ -301,7 +313,13 @@ public final class PositionCommands {
                     Position.Origin.COMMITTED);
             PositionRow.create(rows, handles.get(i), command.group(), stored.with(horizons.get(i)));
         }
-        return new PositionsStored();
+        return result(command, one -> one.position() < 0 ? StorePositions.NO_VERSION : time);
+    }
+
+    /** Returns the result of a command that has stored its positions. */
+    static PositionsStored result(StorePositions command, Function<StoredPosition, Long> newVersion) {
+        return new PositionsStored(
+                command.versions().isEmpty() ? List.of() : map(command.positions(), newVersion), false);
     }
 
     static @Nullable Refused refusal(long generation, StoredPosition wanted, @Nullable Position known) {
@@ -376,13 +394,25 @@ public final class PositionCommands {
 
     static StorePositions decodeStore(io.millrace.internal.v1.StorePositionsOrBuilder in) {
         return new StorePositions(
-                uuid(in.getGroupId()), in.getGeneration(), map(in.getPositionsList(), PositionCommands::stored));
+                uuid(in.getGroupId()),
+                in.getGeneration(),
+                map(in.getPositionsList(), PositionCommands::stored),
+                in.getVersionsList());
     }
 
     static void encodeStore(StorePositions command, io.millrace.internal.v1.StorePositions.Builder out) {
         out.setGroupId(bytes(command.group()))
                 .setGeneration(command.generation())
-                .addAllPositions(map(command.positions(), PositionCommands::encode));
+                .addAllPositions(map(command.positions(), PositionCommands::encode))
+                .addAllVersions(command.versions());
+    }
+
+    static PositionsStored decodeStored(io.millrace.internal.v1.PositionsStored.Builder in) {
+        return new PositionsStored(in.getVersionsList(), in.getOvertaken());
+    }
+
+    static void encodeStored(PositionsStored result, io.millrace.internal.v1.PositionsStored.Builder out) {
+        out.addAllVersions(result.versions()).setOvertaken(result.isOvertaken());
     }
 
     static io.millrace.internal.v1.StoredPosition encode(StoredPosition one) {

@@ -109,7 +109,10 @@ final class TransactionTypes {
                                     producer(in.getProducer()),
                                     PositionCommands.decodeStore(in.getOffsets())),
                             ParticipantCommands::putOffsets)
-                    .forwarded(wire -> wire.getPositionsStoredBuilder(), (r, out) -> {}, in -> new PositionsStored()),
+                    .forwarded(
+                            wire -> wire.getPositionsStoredBuilder(),
+                            PositionCommands::encodeStored,
+                            PositionCommands::decodeStored),
             CommandType.of(
                             PutPendingCommit.class,
                             wire -> wire.getPutPendingCommitBuilder(),

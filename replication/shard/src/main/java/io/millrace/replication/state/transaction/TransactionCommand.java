@@ -105,7 +105,10 @@ public sealed interface TransactionCommand<R extends CommandResult> extends Shar
     /** @param wasActive whether the transaction was active before the command */
     record TransactionChecked(boolean wasActive) implements CommandResult {}
 
-    /** Stores offsets that take effect if their transaction commits. All are stored, or none. */
+    /**
+     * Stores offsets that take effect if their transaction commits. All are stored, or none. The versions are those of
+     * the transaction's own pending offsets.
+     */
     record PutPendingOffsets(TransactionTag transaction, ProducerEpoch producer, ShardCommand.StorePositions offsets)
             implements TransactionCommand<ShardCommand.PositionsStored>, ShardCommand.ChangesGroupPositions {
         @Override

@@ -186,6 +186,16 @@ class CommandTypesTest {
                 .check("f2011a0a140a1000000000000000010000000000000002100510073005 f20106080210031804");
     }
 
+    @Test
+    void aCommitThatNamesVersionsHasItsGoldenBytes() throws IOException {
+        example(
+                        new StorePositions(ID, 2, List.of(new StoredPosition(PARTITION, 3, -1, "m")), List.of(6L)),
+                        new PositionsStored(List.of(7L), true))
+                .check(
+                        "8a01360a100000000000000003000000000000000410021a1d0a140a1000000000000000010000000000000002100510031801"
+                                + "22016d220106 32050a01071001");
+    }
+
     private record Example<R extends CommandResult>(ShardCommand<R> command, R result) {
         void check(String line) throws IOException {
             byte[] request = HexFormat.of().parseHex(line.substring(0, line.indexOf(' ')));
