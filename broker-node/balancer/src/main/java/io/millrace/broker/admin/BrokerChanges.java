@@ -67,7 +67,8 @@ public record BrokerChanges(
     }
 
     /** Returns why the addition, drain or replacement of a broker, which returned these moves, has to wait. */
-    public List<String> delays(int broker, List<Move> moves) {
+    public List<String> delays(Caller caller, int broker, List<Move> moves) {
+        caller.require(Operation.ALTER, Resource.CLUSTER);
         return new BrokerRules(metadata.image()).delays(broker, moves, this::isDown);
     }
 

@@ -144,7 +144,7 @@ public final class ClusterCalls {
         BrokerChanges changes = changes().on(copy);
         List<Move> moves = change(changes, caller, request);
         return switch (request.getChange()) {
-            case ADD, DRAIN, REPLACE -> changes.delays(request.getBroker(), moves);
+            case ADD, DRAIN, REPLACE -> changes.delays(caller, request.getBroker(), moves);
             default -> List.of();
         };
     }
