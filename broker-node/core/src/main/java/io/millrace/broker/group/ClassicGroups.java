@@ -7,7 +7,6 @@ import io.millrace.broker.access.Resource;
 import io.millrace.broker.coordinator.LeaderTerm;
 import io.millrace.broker.coordinator.Tenure;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.PositionStanding;
@@ -28,7 +27,6 @@ import io.millrace.replication.state.row.MembersRow;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -231,7 +229,7 @@ public record ClassicGroups(
                 deadlineNanos,
                 (route, command) -> versions.put(
                         command,
-                        replace(group, route, command, versions.before(command), plain -> plain, deadlineNanos)));
+                        replace(group, route, command, versions.before(partitions.image(), command), plain -> plain, deadlineNanos)));
     }
 
     /** As the other method, for the pending offsets of a transaction, which usually has none yet. */
@@ -242,7 +240,7 @@ public record ClassicGroups(
             Function<StorePositions, ShardCommand<PositionsStored>> wrap,
             long deadlineNanos) {
         write(group, generation, stored, deadlineNanos, (route, command) -> {
-            List<Long> none = Collections.nCopies(command.positions().size(), StorePositions.NO_VERSION);
+            List<Long> none = PositionVersions.none(partitions.image(), command.positions().size());
             var _ = replace(group, route, command, none, wrap, deadlineNanos);
         });
     }
@@ -257,7 +255,6 @@ public record ClassicGroups(
         Set<PartitionId> written = new HashSet<>();
         try {
             var _ = commands.router().run(deadlineNanos, image -> {
-                requireCoordinator(group);
                 stored.stream()
                         .filter(one -> !written.contains(one.partition()))
                         .collect(Collectors.groupingBy(one -> Partitions.shardOf(image, one.partition())))
@@ -323,8 +320,9 @@ public record ClassicGroups(
             Function<StorePositions, ShardCommand<PositionsStored>> wrap,
             long deadlineNanos) {
         String resource = GroupName.resource(group.name());
-        List<Long> expected = partitions.image().has(Formats.Capability.ORDERED_COMMITS) ? probable : List.of();
+        List<Long> expected = probable;
         while (true) {
+            requireCoordinator(group);
             PositionsStored result =
                     commands.execute(route, wrap.apply(command.replacing(expected)), resource, deadlineNanos);
             if (!result.isOvertaken()) {
@@ -332,7 +330,6 @@ public record ClassicGroups(
             }
             // The barrier shows that these versions were not written by a later coordinator.
             var _ = commands.here(group.home().id(), new ShardCommand.ReadBarrier(), resource, deadlineNanos);
-            requireCoordinator(group);
             expected = result.versions();
         }
     }

@@ -3,6 +3,7 @@ package io.millrace.broker.group;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
 import io.millrace.broker.leader.CallScope;
+import io.millrace.broker.metadata.routing.Destination;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.CallPolicy;
@@ -21,6 +22,8 @@ import io.millrace.error.FaultException;
 import io.millrace.protocol.Faults;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
+import io.millrace.replication.state.ShardCommand.DropPositions;
+import io.millrace.replication.state.ShardCommand.PositionsStored;
 import io.millrace.replication.state.Subscription;
 import java.time.Duration;
 import java.util.Collection;
@@ -210,10 +213,17 @@ record GroupPositions(ShardCommands commands, PositionCalls calls, Executor exec
                         CallPolicy.QUICK_FAILOVER,
                         (leader, some) -> Steps.inOrder(
                                         Lists.partition(some, POSITIONS_AT_ONCE),
-                                        part -> commands.submitAt(
-                                                leader, new ShardCommand.DropPositions(group, part), resource))
+                                        part -> drop(leader, new DropPositions(group, part, PositionVersions.none(router.image(), part.size())), resource))
                                 .thenApply(done -> Maps.toMap(some, id -> ItemResult.of(done)))));
         var _ = ItemResult.orThrow(Maps.filterKeys(results, id -> router.image().topic(id.topic()) != null));
+    }
+
+    /** Repeats a command with the present versions of its positions until it has deleted them. */
+    private CompletableFuture<PositionsStored> drop(Destination leader, DropPositions command, String resource) {
+        return commands.submitAt(leader, command, resource)
+                .thenCompose(result -> result.isOvertaken()
+                        ? drop(leader, new DropPositions(command.group(), command.partitions(), result.versions()), resource)
+                        : CompletableFuture.completedFuture(result));
     }
 
     private static List<PositionStanding> ofFirst(Map<Integer, List<List<PositionStanding>>> byShard) {

@@ -4,8 +4,11 @@ import static java.util.Objects.requireNonNullElse;
 
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand.StorePositions;
+import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
 
@@ -24,8 +27,16 @@ public final class PositionVersions {
 
     PositionVersions() {}
 
-    /** Returns the versions that a command will probably replace. */
-    List<Long> before(StorePositions command) {
+    /** Returns the versions of positions without a commit, or an empty list if commands may not name versions yet. */
+    static List<Long> none(ClusterImage image, int positions) {
+        return image.has(Formats.Capability.ORDERED_COMMITS) ? Collections.nCopies(positions, StorePositions.NO_VERSION) : List.of();
+    }
+
+    /** Returns the versions that a command will probably replace, or an empty list if it may not name versions yet. */
+    List<Long> before(ClusterImage image, StorePositions command) {
+        if (!image.has(Formats.Capability.ORDERED_COMMITS)) {
+            return List.of();
+        }
         return command.positions().stream()
                 .map(one -> requireNonNullElse(
                         versions.getIfPresent(new Key(command.group(), one.partition())), StorePositions.NO_VERSION))

@@ -59,6 +59,21 @@ final class CommitOrderTest {
     }
 
     @Test
+    void aDelayedDeletionDoesNotDeleteALaterCommit() {
+        ClassicGroups coordinator = broker.coordinator(sent::add);
+        commit(broker.groups.classic(), 5);
+        new GroupPositions(coordinator.commands(), coordinator.positions().calls(), Runnable::run)
+                .drop(group.id(), "group/g", List.of(OneShard.PARTITION), broker.deadline);
+        assertThat(broker.shard.groups().position(OneShard.PARTITION, group.id())).isNull();
+        commit(broker.groups.classic(), 1);
+
+        assertThat(sent).hasSize(2).allSatisfy(attempt -> {
+            broker.execute(attempt);
+            assertThat(committed()).isEqualTo(1);
+        });
+    }
+
+    @Test
     void onlyTheFirstCommitOfANewCoordinatorIsRepeated() {
         commit(broker.groups.classic(), 1);
         ClassicGroups next = broker.coordinator(sent::add);

@@ -268,15 +268,24 @@ public sealed interface ShardCommand<R extends CommandResult> {
         }
     }
 
+    /** A command that applies only to some versions of its positions, so that a delayed attempt cannot undo a later commit. */
+    interface NamesVersions {
+        /** Returns the version that each position must have. Empty: any. */
+        List<Long> versions();
+
+        /** Returns whether the command must not be applied to positions that have these versions. */
+        default boolean isOvertakenBy(List<Long> present) {
+            return !versions().isEmpty() && !versions().equals(present);
+        }
+    }
+
     /**
      * Sets positions of a group, also to lower offsets, and creates missing ones. All are set, or none.
      *
      * @param generation becomes the owner epoch of the positions. A position with a higher one refuses the command
-     * @param versions the version that each position must have, so that a delayed attempt cannot replace a later
-     *     commit. Empty: any
      */
     record StorePositions(UUID group, long generation, List<StoredPosition> positions, List<Long> versions)
-            implements ShardCommand<PositionsStored>, ChangesGroupPositions {
+            implements ShardCommand<PositionsStored>, ChangesGroupPositions, NamesVersions {
         /** Estimated size of a position without its metadata. */
         public static final int POSITION_BYTES = 50;
 
@@ -301,11 +310,6 @@ public sealed interface ShardCommand<R extends CommandResult> {
             return new StorePositions(group, generation, positions, expected);
         }
 
-        /** Returns whether the command must not be applied to positions that have these versions. */
-        public boolean isOvertakenBy(List<Long> present) {
-            return !versions.isEmpty() && !versions.equals(present);
-        }
-
         @Override
         public int extraHeaderBytes() {
             return positions.stream().mapToInt(StoredPosition::headerBytes).sum() + versions.size() * VERSION_BYTES;
@@ -315,7 +319,7 @@ public sealed interface ShardCommand<R extends CommandResult> {
     /**
      * Positions were set or deleted, unless the command was overtaken.
      *
-     * @param versions the present version of each position; empty if the command names none
+     * @param versions the present version of each position; empty if the command names none, or has dropped them
      * @param isOvertaken nothing was stored, because a position has another version than the command names
      */
     record PositionsStored(List<Long> versions, boolean isOvertaken) implements CommandResult {
@@ -344,10 +348,16 @@ public sealed interface ShardCommand<R extends CommandResult> {
     }
 
     /** Deletes positions of a group. */
-    record DropPositions(UUID group, List<PartitionId> partitions)
-            implements ShardCommand<PositionsStored>, ChangesGroupPositions {
+    record DropPositions(UUID group, List<PartitionId> partitions, List<Long> versions)
+            implements ShardCommand<PositionsStored>, ChangesGroupPositions, NamesVersions {
         public DropPositions {
             partitions = List.copyOf(partitions);
+            versions = List.copyOf(versions);
+        }
+
+        /** Creates a command that deletes any version. */
+        public DropPositions(UUID group, List<PartitionId> partitions) {
+            this(group, partitions, List.of());
         }
     }
 

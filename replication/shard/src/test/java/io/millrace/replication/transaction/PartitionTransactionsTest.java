@@ -226,6 +226,18 @@ class PartitionTransactionsTest {
                 .isEqualTo(7L);
     }
 
+    @Test
+    void aDelayedCommitDoesNotDiscardALaterPendingOffset() {
+        List<Long> none = List.of(ShardCommand.StorePositions.NO_VERSION);
+        var first = (ShardCommand.PositionsStored) rig.execute(store(3).replacing(none));
+        rig.execute(pending(1, 7));
+
+        rig.execute(store(4).replacing(first.versions()));
+        end(1, 1, true);
+
+        assertThat(rig.shard.groups().position(P0, GROUP)).extracting(Position::offset).isEqualTo(7L);
+    }
+
     private ShardCommand.PositionsStored putPending(long offset, List<Long> versions) {
         PutPendingOffsets any = pending(1, offset);
         return (ShardCommand.PositionsStored) rig.execute(new PutPendingOffsets(

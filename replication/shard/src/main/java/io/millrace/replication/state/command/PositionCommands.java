@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * <li>by a claim under a higher epoch, or a repeated claim by the same member;
  * <li>by a reset under a higher epoch;
  * <li>by a coordinator of Kafka's classic protocol, forward, back or by deletion, unless its generation is below the
- *     epoch, or it names an earlier version. A position's version is the time of its last commit or reset.
+ *     epoch, or it names an earlier version of the position.
  * </ul>
  *
  * <p>A position without a row cannot be claimed. One with pending offsets of transactions
@@ -114,11 +114,11 @@ public final class PositionCommands {
                             DropPositions.class,
                             wire -> wire.getDropPositionsBuilder(),
                             (c, out) -> out.setGroupId(bytes(c.group()))
-                                    .addAllPartitions(map(c.partitions(), WireValues::wire)),
+                                    .addAllPartitions(map(c.partitions(), WireValues::wire)).addAllVersions(c.versions()),
                             in -> new DropPositions(
-                                    uuid(in.getGroupId()), map(in.getPartitionsList(), WireValues::partition)),
+                                    uuid(in.getGroupId()), map(in.getPartitionsList(), WireValues::partition), in.getVersionsList()),
                             (c, context) -> drop(c, context.rows()))
-                    .forwarded(wire -> wire.getPositionsStoredBuilder(), (r, out) -> {}, in -> new PositionsStored()));
+                    .forwarded(wire -> wire.getPositionsStoredBuilder(), PositionCommands::encodeStored, PositionCommands::decodeStored));
 
     private PositionCommands() {}
 
@@ -285,10 +285,7 @@ public final class PositionCommands {
                 return refused;
             }
             handles.add(partition.handle());
-            versions.add(
-                    known == null || known.origin() == Position.Origin.INITIAL
-                            ? StorePositions.NO_VERSION
-                            : known.changedAtMicros());
+            versions.add(version(known));
             horizons.add(
                     known == null
                             ? partition.compacted().horizon()
@@ -316,6 +313,18 @@ public final class PositionCommands {
         return result(command, one -> one.position() < 0 ? StorePositions.NO_VERSION : time);
     }
 
+    /** Returns a number that changes with each commit, reset and pending offset. All replicas must compute the same. */
+    private static long version(@Nullable Position position) {
+        if (position == null) {
+            return StorePositions.NO_VERSION;
+        }
+        long version = position.origin() == Position.Origin.INITIAL ? StorePositions.NO_VERSION : position.changedAtMicros();
+        for (Position.Pending one : position.pending()) {
+            version = ((version * 31 + one.producerId()) * 31 + one.number()) * 31 + one.offset() + 1;
+        }
+        return version;
+    }
+
     /** Returns the result of a command that has stored its positions. */
     static PositionsStored result(StorePositions command, Function<StoredPosition, Long> newVersion) {
         return new PositionsStored(
@@ -327,12 +336,21 @@ public final class PositionCommands {
     }
 
     private static CommandResult drop(DropPositions command, Rows rows) {
+        List<Integer> handles = new ArrayList<>();
+        List<Long> versions = new ArrayList<>();
         for (PartitionId id : command.partitions()) {
             Partition partition = PartitionRow.find(rows, id);
-            if (partition != null) {
-                PositionRow.delete(rows, partition.handle(), command.group());
+            if (partition == null) {
+                versions.add(StorePositions.NO_VERSION);
+            } else {
+                handles.add(partition.handle());
+                versions.add(version(PositionRow.get(rows, partition.handle(), command.group())));
             }
         }
+        if (command.isOvertakenBy(versions)) {
+            return new PositionsStored(versions, true);
+        }
+        handles.forEach(handle -> PositionRow.delete(rows, handle, command.group()));
         return new PositionsStored();
     }
 
