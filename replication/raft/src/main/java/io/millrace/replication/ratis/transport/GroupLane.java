@@ -16,6 +16,7 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
@@ -47,6 +48,7 @@ final class GroupLane {
     private final ThreadPoolExecutor aside;
     private final Map<Long, CompletableFuture<byte[]>> unanswered = new ConcurrentHashMap<>();
     private final AtomicLong numbers = new AtomicLong();
+    private final AtomicInteger running = new AtomicInteger();
     private volatile boolean started;
     private volatile boolean closed;
 
@@ -65,6 +67,11 @@ final class GroupLane {
 
     boolean isStarted() {
         return started;
+    }
+
+    /** Returns whether Ratis has accepted a request, and still works on it on a thread of its own. */
+    boolean isRatisBusy() {
+        return running.get() > 0;
     }
 
     /** Runs a request after all earlier requests of this kind. */
@@ -97,7 +104,10 @@ final class GroupLane {
             return; // The request has failed already, and Ratis would log it as an error.
         }
         try {
-            var _ = question.ask().whenComplete((reply, failure) -> {
+            CompletableFuture<byte[]> result = question.ask();
+            running.incrementAndGet();
+            var _ = result.whenComplete((reply, failure) -> {
+                running.decrementAndGet();
                 if (failure == null) {
                     answer.complete(reply);
                 } else {

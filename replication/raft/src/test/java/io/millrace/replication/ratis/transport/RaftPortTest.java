@@ -193,9 +193,27 @@ class RaftPortTest {
                 .setLastRaftConfigurationLogEntryProto(
                         LogEntryProto.newBuilder().setIndex(7))
                 .build();
-        assertThat(RaftPort.withoutConflict(request, 4, 5).hasLastRaftConfigurationLogEntryProto())
+        assertThat(RaftPort.withoutConflict(request, false, 4, 5).hasLastRaftConfigurationLogEntryProto())
                 .isFalse();
-        assertThat(RaftPort.withoutConflict(request, 5, 5)).isEqualTo(request);
-        assertThat(RaftPort.withoutConflict(request, -1, -1)).isEqualTo(request);
+        assertThat(RaftPort.withoutConflict(request, true, -1, -1).hasLastRaftConfigurationLogEntryProto())
+                .isFalse();
+        assertThat(RaftPort.withoutConflict(request, false, 5, 5)).isEqualTo(request);
+        assertThat(RaftPort.withoutConflict(request, false, -1, -1)).isEqualTo(request);
+    }
+
+    @Test
+    void aRequestLearnsThatAnEarlierOneIsUnanswered() throws Exception {
+        GroupLane lane = new GroupLane(Thread::new, cause -> {});
+        GroupLane.Question isBusy = () -> CompletableFuture.completedFuture(new byte[lane.isRatisBusy() ? 1 : 0]);
+        CompletableFuture<byte[]> heartbeat = new CompletableFuture<>();
+        try {
+            var _ = lane.inOrder(() -> heartbeat);
+            assertThat(lane.inOrder(isBusy).get(20, TimeUnit.SECONDS)).hasSize(1);
+
+            heartbeat.complete(new byte[0]);
+            assertThat(lane.inOrder(isBusy).get(20, TimeUnit.SECONDS)).isEmpty();
+        } finally {
+            lane.close();
+        }
     }
 }
