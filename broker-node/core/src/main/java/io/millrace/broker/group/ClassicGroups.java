@@ -229,7 +229,13 @@ public record ClassicGroups(
                 deadlineNanos,
                 (route, command) -> versions.put(
                         command,
-                        replace(group, route, command, versions.before(partitions.image(), command), plain -> plain, deadlineNanos)));
+                        replace(
+                                group,
+                                route,
+                                command,
+                                versions.before(partitions.image(), command),
+                                plain -> plain,
+                                deadlineNanos)));
     }
 
     /** As the other method, for the pending offsets of a transaction, which usually has none yet. */
@@ -240,7 +246,8 @@ public record ClassicGroups(
             Function<StorePositions, ShardCommand<PositionsStored>> wrap,
             long deadlineNanos) {
         write(group, generation, stored, deadlineNanos, (route, command) -> {
-            List<Long> none = PositionVersions.none(partitions.image(), command.positions().size());
+            List<Long> none = PositionVersions.none(
+                    partitions.image(), command.positions().size());
             var _ = replace(group, route, command, none, wrap, deadlineNanos);
         });
     }

@@ -3,11 +3,11 @@ package io.millrace.broker.group;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
 import io.millrace.broker.leader.CallScope;
-import io.millrace.broker.metadata.routing.Destination;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.CallPolicy;
 import io.millrace.broker.metadata.routing.CallTarget;
+import io.millrace.broker.metadata.routing.Destination;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.PositionOrder;
@@ -21,7 +21,6 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.protocol.Faults;
 import io.millrace.replication.state.PartitionId;
-import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.ShardCommand.DropPositions;
 import io.millrace.replication.state.ShardCommand.PositionsStored;
 import io.millrace.replication.state.Subscription;
@@ -213,7 +212,13 @@ record GroupPositions(ShardCommands commands, PositionCalls calls, Executor exec
                         CallPolicy.QUICK_FAILOVER,
                         (leader, some) -> Steps.inOrder(
                                         Lists.partition(some, POSITIONS_AT_ONCE),
-                                        part -> drop(leader, new DropPositions(group, part, PositionVersions.none(router.image(), part.size())), resource))
+                                        part -> drop(
+                                                leader,
+                                                new DropPositions(
+                                                        group,
+                                                        part,
+                                                        PositionVersions.none(router.image(), part.size())),
+                                                resource))
                                 .thenApply(done -> Maps.toMap(some, id -> ItemResult.of(done)))));
         var _ = ItemResult.orThrow(Maps.filterKeys(results, id -> router.image().topic(id.topic()) != null));
     }
@@ -222,7 +227,10 @@ record GroupPositions(ShardCommands commands, PositionCalls calls, Executor exec
     private CompletableFuture<PositionsStored> drop(Destination leader, DropPositions command, String resource) {
         return commands.submitAt(leader, command, resource)
                 .thenCompose(result -> result.isOvertaken()
-                        ? drop(leader, new DropPositions(command.group(), command.partitions(), result.versions()), resource)
+                        ? drop(
+                                leader,
+                                new DropPositions(command.group(), command.partitions(), result.versions()),
+                                resource)
                         : CompletableFuture.completedFuture(result));
     }
 

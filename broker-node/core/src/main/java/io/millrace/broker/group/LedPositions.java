@@ -139,7 +139,8 @@ public record LedPositions(Partitions partitions, LongSupplier nanos) {
             return () -> told(place, known);
         }
         long offset = next(place, unchosen(first(place, order)));
-        // Only StorePositions accepts a deleted offset. It has no effect once somebody has claimed or committed the position.
+        // Only StorePositions accepts a deleted offset. It has no effect once somebody has claimed or committed the
+        // position.
         ShardCommand<?> command = offset < place.status().logStart()
                 ? store(place, group, 0, offset, -1).replacing(PositionVersions.none(partitions.image(), 1))
                 : new ShardCommand.InitPosition(place.status().handle(), group, offset);

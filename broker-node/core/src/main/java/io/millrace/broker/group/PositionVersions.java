@@ -29,7 +29,9 @@ public final class PositionVersions {
 
     /** Returns the versions of positions without a commit, or an empty list if commands may not name versions yet. */
     static List<Long> none(ClusterImage image, int positions) {
-        return image.has(Formats.Capability.ORDERED_COMMITS) ? Collections.nCopies(positions, StorePositions.NO_VERSION) : List.of();
+        return image.has(Formats.Capability.ORDERED_COMMITS)
+                ? Collections.nCopies(positions, StorePositions.NO_VERSION)
+                : List.of();
     }
 
     /** Returns the versions that a command will probably replace, or an empty list if it may not name versions yet. */

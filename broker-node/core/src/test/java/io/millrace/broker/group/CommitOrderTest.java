@@ -64,7 +64,8 @@ final class CommitOrderTest {
         commit(broker.groups.classic(), 5);
         new GroupPositions(coordinator.commands(), coordinator.positions().calls(), Runnable::run)
                 .drop(group.id(), "group/g", List.of(OneShard.PARTITION), broker.deadline);
-        assertThat(broker.shard.groups().position(OneShard.PARTITION, group.id())).isNull();
+        assertThat(broker.shard.groups().position(OneShard.PARTITION, group.id()))
+                .isNull();
         commit(broker.groups.classic(), 1);
 
         assertThat(sent).hasSize(2).allSatisfy(attempt -> {

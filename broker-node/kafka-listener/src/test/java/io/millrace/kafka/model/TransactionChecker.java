@@ -104,7 +104,9 @@ final class TransactionChecker {
             simulation.check(outcomes.put(name, decided.state()) == null, Invariant.OUTCOME, name, "was decided twice");
         } else if (command instanceof AddParticipants add && result instanceof ParticipantsAdded added) {
             namesByEpoch.put(name(add.producer()), name(add.id(), added.number()));
-        } else if (command instanceof PutPendingOffsets put && result instanceof ShardCommand.PositionsStored stored && !stored.isOvertaken()) {
+        } else if (command instanceof PutPendingOffsets put
+                && result instanceof ShardCommand.PositionsStored stored
+                && !stored.isOvertaken()) {
             long offset = put.offsets().positions().get(0).position();
             if (put.group().equals(ModelGroup.SHARED.id())) {
                 sharedOffsets.add(offset);

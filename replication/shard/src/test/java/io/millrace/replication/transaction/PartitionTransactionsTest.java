@@ -235,7 +235,9 @@ class PartitionTransactionsTest {
         rig.execute(store(4).replacing(first.versions()));
         end(1, 1, true);
 
-        assertThat(rig.shard.groups().position(P0, GROUP)).extracting(Position::offset).isEqualTo(7L);
+        assertThat(rig.shard.groups().position(P0, GROUP))
+                .extracting(Position::offset)
+                .isEqualTo(7L);
     }
 
     private ShardCommand.PositionsStored putPending(long offset, List<Long> versions) {

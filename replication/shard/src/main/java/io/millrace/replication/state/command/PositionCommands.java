@@ -114,11 +114,17 @@ public final class PositionCommands {
                             DropPositions.class,
                             wire -> wire.getDropPositionsBuilder(),
                             (c, out) -> out.setGroupId(bytes(c.group()))
-                                    .addAllPartitions(map(c.partitions(), WireValues::wire)).addAllVersions(c.versions()),
+                                    .addAllPartitions(map(c.partitions(), WireValues::wire))
+                                    .addAllVersions(c.versions()),
                             in -> new DropPositions(
-                                    uuid(in.getGroupId()), map(in.getPartitionsList(), WireValues::partition), in.getVersionsList()),
+                                    uuid(in.getGroupId()),
+                                    map(in.getPartitionsList(), WireValues::partition),
+                                    in.getVersionsList()),
                             (c, context) -> drop(c, context.rows()))
-                    .forwarded(wire -> wire.getPositionsStoredBuilder(), PositionCommands::encodeStored, PositionCommands::decodeStored));
+                    .forwarded(
+                            wire -> wire.getPositionsStoredBuilder(),
+                            PositionCommands::encodeStored,
+                            PositionCommands::decodeStored));
 
     private PositionCommands() {}
 
@@ -318,7 +324,8 @@ public final class PositionCommands {
         if (position == null) {
             return StorePositions.NO_VERSION;
         }
-        long version = position.origin() == Position.Origin.INITIAL ? StorePositions.NO_VERSION : position.changedAtMicros();
+        long version =
+                position.origin() == Position.Origin.INITIAL ? StorePositions.NO_VERSION : position.changedAtMicros();
         for (Position.Pending one : position.pending()) {
             version = ((version * 31 + one.producerId()) * 31 + one.number()) * 31 + one.offset() + 1;
         }
