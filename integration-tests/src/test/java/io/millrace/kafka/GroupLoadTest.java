@@ -3,11 +3,13 @@ package io.millrace.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.reflect.Reflection;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.fixture.TestBroker;
+import io.millrace.broker.group.ClassicLink;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.error.ErrorCode;
 import io.millrace.kafka.group.KafkaGroupCoordinator;
@@ -22,6 +24,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
@@ -41,6 +44,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class GroupLoadTest {
     private static final String GROUP = "stored";
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
+    private static final ClassicLink.Coordinator WITHOUT_GROUPS = Reflection.newProxy(
+            ClassicLink.Coordinator.class, (proxy, method, arguments) -> CompletableFuture.completedFuture(null));
 
     private static TestBroker broker;
     private static Core core;
@@ -111,6 +116,8 @@ class GroupLoadTest {
                 new ClassicGroup.Limits(10, 0),
                 new Rebalances());
         coordinator.start();
+        // The broker's periodic check of the lag would query this coordinator, and add to its blocking calls.
+        core.groups().classic().link().connect(WITHOUT_GROUPS);
         return coordinator;
     }
 
