@@ -1,10 +1,12 @@
 package io.millrace.replication.ratis.transport;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.millrace.replication.call.CallRefusedException;
 import io.millrace.storage.SystemMessages;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -12,11 +14,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
@@ -48,7 +50,10 @@ final class GroupLane {
     private final ThreadPoolExecutor aside;
     private final Map<Long, CompletableFuture<byte[]>> unanswered = new ConcurrentHashMap<>();
     private final AtomicLong numbers = new AtomicLong();
-    private final AtomicInteger running = new AtomicInteger();
+
+    /** Each request on which Ratis still works holds one permit. */
+    private final Semaphore permits = new Semaphore(Integer.MAX_VALUE);
+
     private volatile boolean started;
     private volatile boolean closed;
 
@@ -69,9 +74,13 @@ final class GroupLane {
         return started;
     }
 
-    /** Returns whether Ratis has accepted a request, and still works on it on a thread of its own. */
-    boolean isRatisBusy() {
-        return running.get() > 0;
+    /** Waits until Ratis has finished the requests that it continues on threads of its own. Returns whether it has. */
+    boolean awaitEarlier(Duration timeout) {
+        boolean isIdle = Uninterruptibles.tryAcquireUninterruptibly(permits, Integer.MAX_VALUE, timeout);
+        if (isIdle) {
+            permits.release(Integer.MAX_VALUE);
+        }
+        return isIdle;
     }
 
     /** Runs a request after all earlier requests of this kind. */
@@ -105,9 +114,9 @@ final class GroupLane {
         }
         try {
             CompletableFuture<byte[]> result = question.ask();
-            running.incrementAndGet();
+            permits.acquireUninterruptibly();
             var _ = result.whenComplete((reply, failure) -> {
-                running.decrementAndGet();
+                permits.release();
                 if (failure == null) {
                     answer.complete(reply);
                 } else {

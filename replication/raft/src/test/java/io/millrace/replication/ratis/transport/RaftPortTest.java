@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import com.google.common.reflect.Reflection;
 import io.millrace.replication.RaftVoter;
 import io.millrace.replication.call.CallRefusedException;
 import io.millrace.replication.call.CallTransport;
@@ -16,12 +17,15 @@ import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
@@ -31,6 +35,7 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.RaftServerProtocol;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorageMetadata;
@@ -38,6 +43,8 @@ import org.apache.ratis.util.LifeCycle;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(120)
 @FullStage
@@ -187,24 +194,30 @@ class RaftPortTest {
         }
     }
 
-    @Test
-    void aNotificationBringsItsConfigurationOnlyToAReplicaThatAppliesNothing() {
+    @ParameterizedTest
+    @CsvSource({"ALREADY_INSTALLED, IN_PROGRESS", "SNAPSHOT_UNAVAILABLE, SNAPSHOT_UNAVAILABLE", "NOT_LEADER, NOT_LEADER"
+    })
+    void aNotificationWhoseConfigurationIsWithheldIsNotTheLastOne(
+            InstallSnapshotResult ofRatis, InstallSnapshotResult expected) throws IOException {
         InstallSnapshotRequestProto request = InstallSnapshotRequestProto.newBuilder()
                 .setLastRaftConfigurationLogEntryProto(
                         LogEntryProto.newBuilder().setIndex(7))
                 .build();
-        assertThat(RaftPort.withoutConflict(request, false, 4, 5).hasLastRaftConfigurationLogEntryProto())
-                .isFalse();
-        assertThat(RaftPort.withoutConflict(request, true, -1, -1).hasLastRaftConfigurationLogEntryProto())
-                .isFalse();
-        assertThat(RaftPort.withoutConflict(request, false, 5, 5)).isEqualTo(request);
-        assertThat(RaftPort.withoutConflict(request, false, -1, -1)).isEqualTo(request);
+        RaftServerProtocol ratis = Reflection.newProxy(RaftServerProtocol.class, (proxy, method, arguments) -> {
+            assertThat(((InstallSnapshotRequestProto) arguments[0]).hasLastRaftConfigurationLogEntryProto())
+                    .isFalse();
+            return InstallSnapshotReplyProto.newBuilder().setResult(ofRatis).build();
+        });
+
+        assertThat(RaftPort.installWithoutConfiguration(ratis, request).getResult())
+                .isEqualTo(expected);
     }
 
     @Test
     void aRequestLearnsThatAnEarlierOneIsUnanswered() throws Exception {
         GroupLane lane = new GroupLane(Thread::new, cause -> {});
-        GroupLane.Question isBusy = () -> CompletableFuture.completedFuture(new byte[lane.isRatisBusy() ? 1 : 0]);
+        GroupLane.Question isBusy =
+                () -> CompletableFuture.completedFuture(new byte[lane.awaitEarlier(Duration.ofMillis(1)) ? 0 : 1]);
         CompletableFuture<byte[]> heartbeat = new CompletableFuture<>();
         try {
             var _ = lane.inOrder(() -> heartbeat);
