@@ -34,6 +34,8 @@ import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -143,16 +145,17 @@ public record ClassicGroups(
         if (group == null) {
             return true;
         }
-        List<PositionStanding> known = positions.read(group.id(), ClusterImage::servingShards, false, deadlineNanos);
-        if (known.stream().anyMatch(one -> group.kind() != Group.Kind.CLASSIC || one.isUsed())) {
-            return false;
-        }
-        positions.drop(
-                group.id(),
-                GroupName.resource(name),
-                Lists.transform(known, PositionStanding::partition),
-                deadlineNanos);
-        return true;
+        Supplier<List<PositionStanding>> read =
+                () -> positions.read(group.id(), ClusterImage::servingShards, false, deadlineNanos);
+        Predicate<PositionStanding> isUnused = one -> group.kind() == Group.Kind.CLASSIC && !one.isUsed();
+        List<PositionStanding> known = read.get();
+        return known.stream().allMatch(isUnused)
+                && positions.drop(
+                        group.id(),
+                        GroupName.resource(name),
+                        Lists.transform(known, PositionStanding::partition),
+                        () -> read.get().stream().allMatch(isUnused),
+                        deadlineNanos);
     }
 
     /** Notes that a member was assigned partitions of a topic, which then counts as read if it may read it. Does not block. */
@@ -274,10 +277,11 @@ public record ClassicGroups(
         } finally {
             if (!group.tenure().wasFenced() && group.isDeleted()) {
                 // The deletion may have passed a shard before the positions were written.
-                positions.drop(
+                var _ = positions.drop(
                         group.id(),
                         GroupName.resource(group.name()),
                         Lists.transform(stored, ShardCommand.StoredPosition::partition),
+                        () -> true,
                         deadlineNanos);
             }
         }

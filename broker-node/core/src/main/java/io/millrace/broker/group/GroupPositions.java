@@ -1,9 +1,12 @@
 package io.millrace.broker.group;
 
+import com.google.common.base.Functions;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
+import com.google.common.collect.Streams;
 import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.CallPolicy;
 import io.millrace.broker.metadata.routing.CallTarget;
@@ -22,17 +25,19 @@ import io.millrace.error.FaultException;
 import io.millrace.protocol.Faults;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand.DropPositions;
-import io.millrace.replication.state.ShardCommand.PositionsStored;
+import io.millrace.replication.state.ShardCommand.StorePositions;
 import io.millrace.replication.state.Subscription;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -200,38 +205,52 @@ record GroupPositions(ShardCommands commands, PositionCalls calls, Executor exec
         }
     }
 
-    /** Deletes positions of a group. Those of a deleted topic are deleted with it. Blocks. */
-    void drop(UUID group, String resource, Collection<PartitionId> dropped, long deadlineNanos) {
+    /**
+     * Deletes positions of a group, and returns whether it has. Those of a deleted topic are deleted with it. Blocks.
+     *
+     * @param isStillWanted is called before positions with a commit are deleted. A commit after the call is kept, unless
+     *     the next call permits its deletion too
+     */
+    boolean drop(
+            UUID group,
+            String resource,
+            Collection<PartitionId> dropped,
+            BooleanSupplier isStillWanted,
+            long deadlineNanos) {
+        Map<PartitionId, Long> left =
+                dropVersions(group, resource, Maps.toMap(dropped, id -> StorePositions.NO_VERSION), deadlineNanos);
+        while (!left.isEmpty() && isStillWanted.getAsBoolean()) {
+            left = dropVersions(group, resource, left, deadlineNanos);
+        }
+        return left.isEmpty();
+    }
+
+    /** Deletes positions if they have these versions, and returns the present versions of those that are left. */
+    private Map<PartitionId, Long> dropVersions(
+            UUID group, String resource, Map<PartitionId, Long> versions, long deadlineNanos) {
         Router router = commands.router();
+        boolean namesVersions = router.image().has(Formats.Capability.ORDERED_COMMITS);
+        Map<PartitionId, Long> left = new ConcurrentHashMap<>();
+        BiFunction<Destination, List<PartitionId>, CompletableFuture<?>> attempt = (leader, part) -> commands.submitAt(
+                        leader,
+                        new DropPositions(
+                                group,
+                                part,
+                                namesVersions ? Lists.transform(part, Functions.forMap(versions)) : List.of()),
+                        resource)
+                .thenAccept(result -> Streams.forEachPair(part.stream(), result.versions().stream(), left::put));
         Map<PartitionId, ItemResult<Boolean>> results = router.await(
                 deadlineNanos,
                 scope -> router.byLeader(
                         scope,
-                        new LinkedHashSet<>(dropped),
+                        versions.keySet(),
                         CallTarget::partition,
                         CallPolicy.QUICK_FAILOVER,
                         (leader, some) -> Steps.inOrder(
-                                        Lists.partition(some, POSITIONS_AT_ONCE),
-                                        part -> drop(
-                                                leader,
-                                                new DropPositions(
-                                                        group,
-                                                        part,
-                                                        PositionVersions.none(router.image(), part.size())),
-                                                resource))
+                                        Lists.partition(some, POSITIONS_AT_ONCE), part -> attempt.apply(leader, part))
                                 .thenApply(done -> Maps.toMap(some, id -> ItemResult.of(done)))));
         var _ = ItemResult.orThrow(Maps.filterKeys(results, id -> router.image().topic(id.topic()) != null));
-    }
-
-    /** Repeats a command with the present versions of its positions until it has deleted them. */
-    private CompletableFuture<PositionsStored> drop(Destination leader, DropPositions command, String resource) {
-        return commands.submitAt(leader, command, resource)
-                .thenCompose(result -> result.isOvertaken()
-                        ? drop(
-                                leader,
-                                new DropPositions(command.group(), command.partitions(), result.versions()),
-                                resource)
-                        : CompletableFuture.completedFuture(result));
+        return left;
     }
 
     private static List<PositionStanding> ofFirst(Map<Integer, List<List<PositionStanding>>> byShard) {

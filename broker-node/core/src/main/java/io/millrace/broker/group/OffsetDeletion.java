@@ -21,6 +21,7 @@ import io.millrace.replication.state.Subscription;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
@@ -59,7 +60,7 @@ public record OffsetDeletion(GroupAdmin admin) {
                     .collect(Collectors.toSet());
             List<PositionStanding> known = admin.positions().read(group.id(), topic, deadlineNanos);
             if (known.stream().anyMatch(one -> one.isUsed() && !deleted.contains(one.partition()))) {
-                admin.positions().drop(group.id(), group.resource(), deleted, deadlineNanos);
+                drop(group, topic, deleted, deadlineNanos);
                 // The group still reads the topic, so these partitions begin again at their log start.
                 admin.positions()
                         .require(
@@ -71,14 +72,20 @@ public record OffsetDeletion(GroupAdmin admin) {
                                 deadlineNanos);
             } else {
                 forget(group, topic, deadlineNanos);
-                admin.positions()
-                        .drop(
-                                group.id(),
-                                group.resource(),
-                                Lists.transform(known, PositionStanding::partition),
-                                deadlineNanos);
+                drop(group, topic, Lists.transform(known, PositionStanding::partition), deadlineNanos);
             }
         });
+    }
+
+    /** Deletes positions. It fails instead of deleting the commit of a member that has joined meanwhile. */
+    private void drop(HomeGroup group, Topic topic, Collection<PartitionId> partitions, long deadlineNanos) {
+        BooleanSupplier hasNoReaders = () -> {
+            // The barrier shows that no other coordinator has accepted a member.
+            admin.change(group, new ShardCommand.ReadBarrier(), deadlineNanos);
+            refuseReaders(group, topic, deadlineNanos);
+            return true;
+        };
+        var _ = admin.positions().drop(group.id(), group.resource(), partitions, hasNoReaders, deadlineNanos);
     }
 
     private void refuseReaders(HomeGroup group, Topic topic, long deadlineNanos) {

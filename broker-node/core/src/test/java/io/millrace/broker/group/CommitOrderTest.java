@@ -10,6 +10,7 @@ import io.millrace.replication.state.ShardCommand.StoredPosition;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -62,8 +63,7 @@ final class CommitOrderTest {
     void aDelayedDeletionDoesNotDeleteALaterCommit() {
         ClassicGroups coordinator = broker.coordinator(sent::add);
         commit(broker.groups.classic(), 5);
-        new GroupPositions(coordinator.commands(), coordinator.positions().calls(), Runnable::run)
-                .drop(group.id(), "group/g", List.of(OneShard.PARTITION), broker.deadline);
+        assertThat(drop(coordinator, () -> true)).isTrue();
         assertThat(broker.shard.groups().position(OneShard.PARTITION, group.id()))
                 .isNull();
         commit(broker.groups.classic(), 1);
@@ -72,6 +72,27 @@ final class CommitOrderTest {
             broker.execute(attempt);
             assertThat(committed()).isEqualTo(1);
         });
+    }
+
+    @Test
+    void aDeletionKeepsACommitThatItsCheckHasNotSeen() {
+        ClassicGroups coordinator = broker.groups.classic();
+        commit(coordinator, 5);
+
+        boolean isDeleted = drop(coordinator, () -> {
+            boolean hasNoReader = committed() == 5;
+            commit(coordinator, 6);
+            return hasNoReader;
+        });
+
+        assertThat(isDeleted).isFalse();
+        assertThat(committed()).isEqualTo(6);
+    }
+
+    private boolean drop(ClassicGroups coordinator, BooleanSupplier isStillWanted) {
+        return new GroupPositions(
+                        coordinator.commands(), coordinator.positions().calls(), Runnable::run)
+                .drop(group.id(), "group/g", List.of(OneShard.PARTITION), isStillWanted, broker.deadline);
     }
 
     @Test

@@ -289,7 +289,7 @@ public sealed interface ShardCommand<R extends CommandResult> {
         /** Estimated size of a position without its metadata. */
         public static final int POSITION_BYTES = 50;
 
-        /** The version of a position that nobody has committed or reset. */
+        /** The version of a position that nobody has claimed, committed or reset. */
         public static final long NO_VERSION = 0;
 
         /** The largest size of an encoded version. */
@@ -358,6 +358,11 @@ public sealed interface ShardCommand<R extends CommandResult> {
         /** Creates a command that deletes any version. */
         public DropPositions(UUID group, List<PartitionId> partitions) {
             this(group, partitions, List.of());
+        }
+
+        @Override
+        public int extraHeaderBytes() {
+            return partitions.size() * StorePositions.POSITION_BYTES;
         }
     }
 

@@ -325,7 +325,7 @@ public final class PositionCommands {
             return StorePositions.NO_VERSION;
         }
         long version =
-                position.origin() == Position.Origin.INITIAL ? StorePositions.NO_VERSION : position.changedAtMicros();
+                position.origin() == Position.Origin.INITIAL ? position.ownerEpoch() : position.changedAtMicros();
         for (Position.Pending one : position.pending()) {
             version = ((version * 31 + one.producerId()) * 31 + one.number()) * 31 + one.offset() + 1;
         }
