@@ -195,21 +195,33 @@ class RaftPortTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"ALREADY_INSTALLED, IN_PROGRESS", "SNAPSHOT_UNAVAILABLE, SNAPSHOT_UNAVAILABLE", "NOT_LEADER, NOT_LEADER"
+    @CsvSource({
+        "false, 5, 5, true, ALREADY_INSTALLED, ALREADY_INSTALLED",
+        "false, -1, -1, true, SNAPSHOT_UNAVAILABLE, SNAPSHOT_UNAVAILABLE",
+        "false, 4, 5, false, ALREADY_INSTALLED, IN_PROGRESS",
+        "true, -1, -1, false, ALREADY_INSTALLED, IN_PROGRESS",
+        "true, -1, -1, false, SNAPSHOT_UNAVAILABLE, SNAPSHOT_UNAVAILABLE",
+        "false, 4, 5, false, NOT_LEADER, NOT_LEADER"
     })
-    void aNotificationWhoseConfigurationIsWithheldIsNotTheLastOne(
-            InstallSnapshotResult ofRatis, InstallSnapshotResult expected) throws IOException {
+    void aNotificationIsRepeatedUntilItBringsItsConfigurationToAReplicaThatAppliesNothing(
+            boolean isAppending,
+            long applied,
+            long committed,
+            boolean isPassedOn,
+            InstallSnapshotResult ofRatis,
+            InstallSnapshotResult expected)
+            throws IOException {
         InstallSnapshotRequestProto request = InstallSnapshotRequestProto.newBuilder()
                 .setLastRaftConfigurationLogEntryProto(
                         LogEntryProto.newBuilder().setIndex(7))
                 .build();
         RaftServerProtocol ratis = Reflection.newProxy(RaftServerProtocol.class, (proxy, method, arguments) -> {
-            assertThat(((InstallSnapshotRequestProto) arguments[0]).hasLastRaftConfigurationLogEntryProto())
-                    .isFalse();
+            assertThat(arguments[0]).isEqualTo(isPassedOn ? request : InstallSnapshotRequestProto.getDefaultInstance());
             return InstallSnapshotReplyProto.newBuilder().setResult(ofRatis).build();
         });
 
-        assertThat(RaftPort.installWithoutConfiguration(ratis, request).getResult())
+        assertThat(RaftPort.installWithoutConflict(ratis, request, isAppending, applied, committed)
+                        .getResult())
                 .isEqualTo(expected);
     }
 
