@@ -27,6 +27,7 @@ import io.millrace.replication.state.row.MembersRow;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -232,13 +233,7 @@ public record ClassicGroups(
                 deadlineNanos,
                 (route, command) -> versions.put(
                         command,
-                        replace(
-                                group,
-                                route,
-                                command,
-                                versions.before(partitions.image(), command),
-                                plain -> plain,
-                                deadlineNanos)));
+                        replace(group, route, command, versions.before(command), plain -> plain, deadlineNanos)));
     }
 
     /** As the other method, for the pending offsets of a transaction, which usually has none yet. */
@@ -249,8 +244,7 @@ public record ClassicGroups(
             Function<StorePositions, ShardCommand<PositionsStored>> wrap,
             long deadlineNanos) {
         write(group, generation, stored, deadlineNanos, (route, command) -> {
-            List<Long> none = PositionVersions.none(
-                    partitions.image(), command.positions().size());
+            List<Long> none = Collections.nCopies(command.positions().size(), StorePositions.NO_VERSION);
             var _ = replace(group, route, command, none, wrap, deadlineNanos);
         });
     }
@@ -331,7 +325,7 @@ public record ClassicGroups(
             Function<StorePositions, ShardCommand<PositionsStored>> wrap,
             long deadlineNanos) {
         String resource = GroupName.resource(group.name());
-        List<Long> expected = probable;
+        List<Long> expected = PositionVersions.ifSupported(partitions.image(), probable);
         while (true) {
             requireCoordinator(group);
             PositionsStored result =

@@ -6,7 +6,6 @@ import com.google.common.collect.Maps;
 import com.google.common.collect.Streams;
 import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.CallPolicy;
 import io.millrace.broker.metadata.routing.CallTarget;
@@ -208,7 +207,7 @@ record GroupPositions(ShardCommands commands, PositionCalls calls, Executor exec
     /**
      * Deletes positions of a group, and returns whether it has. Those of a deleted topic are deleted with it. Blocks.
      *
-     * @param isStillWanted is called before positions with a commit are deleted. A commit after the call is kept, unless
+     * @param isStillWanted is called before positions with a claim or a commit are deleted. A commit after the call is kept, unless
      *     the next call permits its deletion too
      */
     boolean drop(
@@ -229,14 +228,14 @@ record GroupPositions(ShardCommands commands, PositionCalls calls, Executor exec
     private Map<PartitionId, Long> dropVersions(
             UUID group, String resource, Map<PartitionId, Long> versions, long deadlineNanos) {
         Router router = commands.router();
-        boolean namesVersions = router.image().has(Formats.Capability.ORDERED_COMMITS);
+        ClusterImage image = router.image();
         Map<PartitionId, Long> left = new ConcurrentHashMap<>();
         BiFunction<Destination, List<PartitionId>, CompletableFuture<?>> attempt = (leader, part) -> commands.submitAt(
                         leader,
                         new DropPositions(
                                 group,
                                 part,
-                                namesVersions ? Lists.transform(part, Functions.forMap(versions)) : List.of()),
+                                PositionVersions.ifSupported(image, Lists.transform(part, Functions.forMap(versions)))),
                         resource)
                 .thenAccept(result -> Streams.forEachPair(part.stream(), result.versions().stream(), left::put));
         Map<PartitionId, ItemResult<Boolean>> results = router.await(

@@ -142,7 +142,9 @@ public record LedPositions(Partitions partitions, LongSupplier nanos) {
         // Only StorePositions accepts a deleted offset. It has no effect once somebody has claimed or committed the
         // position.
         ShardCommand<?> command = offset < place.status().logStart()
-                ? store(place, group, 0, offset, -1).replacing(PositionVersions.none(partitions.image(), 1))
+                ? store(place, group, 0, offset, -1)
+                        .replacing(PositionVersions.ifSupported(
+                                partitions.image(), List.of(ShardCommand.StorePositions.NO_VERSION)))
                 : new ShardCommand.InitPosition(place.status().handle(), group, offset);
         var made = place.shard().execute(command, deadlineNanos);
         return () -> {

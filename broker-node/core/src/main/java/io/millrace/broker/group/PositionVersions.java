@@ -8,7 +8,6 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand.StorePositions;
-import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
 
@@ -27,18 +26,13 @@ public final class PositionVersions {
 
     PositionVersions() {}
 
-    /** Returns the versions of positions without a commit, or an empty list if commands may not name versions yet. */
-    static List<Long> none(ClusterImage image, int positions) {
-        return image.has(Formats.Capability.ORDERED_COMMITS)
-                ? Collections.nCopies(positions, StorePositions.NO_VERSION)
-                : List.of();
+    /** Returns these versions, or an empty list if commands may not name versions yet. */
+    static List<Long> ifSupported(ClusterImage image, List<Long> versions) {
+        return image.has(Formats.Capability.ORDERED_COMMITS) ? versions : List.of();
     }
 
-    /** Returns the versions that a command will probably replace, or an empty list if it may not name versions yet. */
-    List<Long> before(ClusterImage image, StorePositions command) {
-        if (!image.has(Formats.Capability.ORDERED_COMMITS)) {
-            return List.of();
-        }
+    /** Returns the versions that a command will probably replace. */
+    List<Long> before(StorePositions command) {
         return command.positions().stream()
                 .map(one -> requireNonNullElse(
                         versions.getIfPresent(new Key(command.group(), one.partition())), StorePositions.NO_VERSION))
